@@ -35,6 +35,7 @@ type mutantFlags struct {
 	again    string
 	list     bool
 	tests    bool
+	cases    int // of each property test
 	memory   int64
 	patience float64
 
@@ -66,13 +67,14 @@ func mutantsCommand(args []string) error {
 	set.IntVar(&f.unchanged, "unchanged", 0,
 		"give up on a mutant if it changes none of its first this many runs (default: all)")
 	set.IntVar(&f.jobs, "jobs", 2, "number of mutants to test in parallel")
-	set.StringVar(&f.out, "out", ".mutants", "directory for results.txt and the coverage data")
+	set.StringVar(&f.out, "out", ".mutants", "directory for results.txt")
 	set.BoolVar(&f.resume, "resume", false,
 		"resume from the results in --out, and retry mutants that survived a run with fewer seeds")
 	set.StringVar(&f.again, "again", "",
 		"test only the mutants with these numbers (comma-separated), whatever their earlier result")
 	set.BoolVar(&f.list, "list", false, "list the selected mutants, one per line, and exit")
-	set.BoolVar(&f.tests, "tests", false, "run the unit tests against mutants that no seed killed")
+	set.BoolVar(&f.tests, "tests", false, "run the Go tests against mutants that no seed killed")
+	set.IntVar(&f.cases, "cases", 1000, "with --tests: number of cases of each property test")
 	set.Int64Var(&f.memory, "memory", 2<<30, "simulator memory use, in bytes, at which a mutant counts as killed")
 	set.Float64Var(&f.patience, "patience", 1, "multiplier for the timeouts after which a mutant counts as hung")
 	if err := set.Parse(args); err != nil {
@@ -113,11 +115,7 @@ func runMutants(ctx context.Context, t *tree, f *mutantFlags) error {
 		return err
 	}
 	defer log.file.Close()
-	tests, err := t.testCoverage(ctx, f)
-	if err != nil {
-		return err
-	}
-	s := &mutantSweep{f: f, all: all, log: log, tests: tests, again: log.again(f.seeds), want: f.count}
+	s := &mutantSweep{f: f, all: all, log: log, again: log.again(f.seeds), want: f.count}
 	if f.again != "" {
 		if s.again, err = parsePlaces(f.again, len(all)); err != nil {
 			return err
@@ -199,11 +197,10 @@ func fingerprint(all []mutant) string {
 
 // mutantSweep tests mutants in the order of the draw, until the requested number of them counts.
 type mutantSweep struct {
-	f     *mutantFlags
-	all   []mutant
-	log   *mutantLog
-	tests coverage // of the unit tests; nil without --tests
-	want  int      // so many are to count
+	f    *mutantFlags
+	all  []mutant
+	log  *mutantLog
+	want int // so many are to count
 
 	pool  []seedRun // the results of the current batch with no active mutant
 	again []int     // to be tried before new ones are

@@ -18,14 +18,18 @@ type mutantResult struct {
 	place, operator, change string
 	fate, by, seed          string // of what is not dead, seed says how many were run
 	seconds                 float64
-	reached, tests          string // by what it is run; what the unit tests say: killed, pass, or nothing where they were not asked
+	test, testKind          string // the first Go test that has killed it, and its generated.Kind
 }
 
 // counts reports whether the mutant belongs to the sample, whether or not a seed reaches it.
 func (r *mutantResult) counts() bool { return r.fate != fateNoBuild }
 
+// killed reports whether a seed or a test detects the mutant.
+func (r *mutantResult) killed() bool { return r.fate == fateDead || r.test != "" }
+
 func (r *mutantResult) line() string {
-	return strings.Join([]string{strconv.Itoa(r.id), r.place, r.operator, r.change, r.fate, r.by, r.seed, fmt.Sprintf("%.1f", r.seconds), r.reached, r.tests}, "\t")
+	return strings.Join([]string{strconv.Itoa(r.id), r.place, r.operator, r.change, r.fate, r.by, r.seed,
+		fmt.Sprintf("%.1f", r.seconds), r.test, r.testKind}, "\t")
 }
 
 func parseMutantResult(line string) (r mutantResult, err error) {
@@ -33,7 +37,8 @@ func parseMutantResult(line string) (r mutantResult, err error) {
 	if len(f) != 10 {
 		return r, fmt.Errorf("result line %q has %d fields, expected 10", line, len(f))
 	}
-	r = mutantResult{place: f[1], operator: f[2], change: f[3], fate: f[4], by: f[5], seed: f[6], reached: f[8], tests: f[9]}
+	r = mutantResult{place: f[1], operator: f[2], change: f[3], fate: f[4], by: f[5], seed: f[6],
+		test: f[8], testKind: f[9]}
 	var errSeconds error
 	r.id, err = strconv.Atoi(f[0])
 	r.seconds, errSeconds = strconv.ParseFloat(f[7], 64)
@@ -124,27 +129,29 @@ func (l *mutantLog) inOrder() []mutantResult {
 	return all
 }
 
-// summary counts what became of the first of the draw, until so many count.
-func (l *mutantLog) summary(count int) string {
-	fates := map[string]int{}
-	var left []string
-	n := 0
+// summary lists the survivors among the first count mutants of the draw, and counts what has killed the others.
+func (l *mutantLog) summary(count int) (text string) {
+	var all, bySeeds, byGenerated, byAny int
 	for _, r := range l.inOrder() {
-		if n == count {
-			break
+		if !r.counts() || all == count {
+			continue
 		}
-		if r.counts() {
-			n++
-		}
-		fates[r.fate]++
-		if r.fate == fateSurvived || r.fate == fateNotReached && r.tests == "pass" {
-			left = append(left, r.line())
+		switch all++; {
+		case r.fate == fateDead:
+			bySeeds++
+		case r.testKind != "":
+			byGenerated++
+		case r.test != "":
+			byAny++
+		default:
+			text += r.line() + "\n"
 		}
 	}
-	return fmt.Sprintf("%s\n%d mutants: %d killed, %d survived, %d changed no run, %d were not reached; %d others did "+
-		"not compile\nkilled: %.1f %% of all, %.1f %% of those that changed a run\n", strings.Join(left, "\n"), n,
-		fates[fateDead], fates[fateSurvived], fates[fateUnseen], fates[fateNotReached], fates[fateNoBuild],
-		percent(fates[fateDead], n), percent(fates[fateDead], fates[fateDead]+fates[fateSurvived]))
+	byGenerated += bySeeds
+	byAny += byGenerated
+	return text + fmt.Sprintf("%d mutants: seeds kill %d (%.0f%%), with the generated tests %d (%.0f%%), with all "+
+		"tests %d (%.0f%%)\n", all, bySeeds, percent(bySeeds, all), byGenerated, percent(byGenerated, all), byAny,
+		percent(byAny, all))
 }
 
 func percent(part, of int) float64 { return 100 * float64(part) / float64(max(of, 1)) }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,15 +20,15 @@ func TestMutantLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dead := mutantResult{0, "a.go:1", opDrop, "g() => (nothing)", fateDead, "R9", "brief 3", 1.5, reachedBySeeds, ""}
-	alive := mutantResult{1, "a.go:2", opNegate, "a => !(a)", fateSurvived, "", "250", 30, reachedBySeeds, ""}
-	unreached := mutantResult{3, "a.go:3", opFlip, "true => false", fateNotReached, "", "1000", 2, reachedByNone, ""}
+	dead := mutantResult{0, "a.go:1", opDrop, "g() => (nothing)", fateDead, "R9", "brief 3", 1.5, "", ""}
+	alive := mutantResult{1, "a.go:2", opNegate, "a => !(a)", fateSurvived, "", "250", 30, "", ""}
+	unreached := mutantResult{3, "a.go:3", opFlip, "true => false", fateNotReached, "", "1000", 2, "", ""}
 	for _, r := range []mutantResult{dead, alive, {id: 2, fate: fateNoBuild}, unreached, {id: 4, fate: fateNoBuild}} {
 		if err := l.add(r); err != nil {
 			t.Fatal(err)
 		}
 	}
-	alive.tests = "killed"
+	alive.test, alive.testKind = "a.TestA", "property"
 	if err := l.add(alive); err != nil {
 		t.Fatal(err)
 	}
@@ -46,13 +47,12 @@ func TestMutantLog(t *testing.T) {
 	if got := again.again(1000); !reflect.DeepEqual(got, []int{1}) || len(again.again(250)) > 0 {
 		t.Errorf("tried again with 1000 seeds: %v; with 250: %v", got, again.again(250))
 	}
-	want := alive.line() + "\n3 mutants: 1 killed, 1 survived, 0 changed no run, 1 were not reached; 2 others did " +
-		"not compile\nkilled: 33.3 % of all, 50.0 % of those that changed a run\n"
-
+	want := unreached.line() + "\n3 mutants: seeds kill 1 (33%), with the generated tests 2 (67%), with all tests " +
+		"2 (67%)\n"
 	if got := again.summary(200); got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
-	if got := again.summary(1); !strings.Contains(got, "\n1 mutants: 1 killed, 0 survived") {
+	if got := again.summary(1); !strings.Contains(got, "1 mutants: seeds kill 1 (100%)") {
 		t.Errorf("of the first alone: %s", got)
 	}
 	if _, err := openMutantLog(f, fingerprint([]mutant{{path: "b.go", line: 1}})); err == nil ||
@@ -188,5 +188,19 @@ func TestMutantsDie(t *testing.T) {
 			t.Errorf("%s: %s by %q in seed %s; want %s by %q", c.text, r.fate, r.by, r.seed, c.fate, c.by)
 		}
 		t.Logf("%s: %s %s %s", c.text, r.fate, r.by, r.seed)
+	}
+}
+
+func TestCulpritsFailAlone(t *testing.T) {
+	// 2 and 7 fail alone, but 4 and 5 fail only together.
+	passes := func(ids []int) bool {
+		has := func(id int) bool { return slices.Contains(ids, id) }
+		return !has(2) && !has(7) && !(has(4) && has(5))
+	}
+	if got := culprits([]int{1, 2, 3, 4, 5, 6, 7}, passes); !slices.Equal(got, []int{2, 7}) {
+		t.Errorf("found %v, want 2 and 7", got)
+	}
+	if got := culprits([]int{3}, passes); got != nil {
+		t.Errorf("found %v, although its second run has passed", got)
 	}
 }

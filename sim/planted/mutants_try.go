@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -98,14 +97,14 @@ func reaching(seeds []seedRun, id int) []seedRun {
 func (s *mutantSweep) try(ctx context.Context, t *tree, id int, invalid bool) (mutantResult, error) {
 	m := &s.all[id]
 	r := mutantResult{id: id, place: fmt.Sprintf("%s:%d", m.path, m.line), operator: m.operator, change: m.change(),
-		reached: reachedBySeeds, fate: fateUnseen, seed: strconv.Itoa(s.f.seeds)}
+		fate: fateUnseen, seed: strconv.Itoa(s.f.seeds)}
 	seeds := reaching(s.pool, id)
 	switch {
 	case invalid:
-		r.fate, r.seed, r.reached = fateNoBuild, "", ""
+		r.fate, r.seed = fateNoBuild, ""
 		return r, nil
 	case len(seeds) == 0:
-		r.fate, r.reached = fateNotReached, s.tests.reach(m)
+		r.fate = fateNotReached
 		return r, nil
 	}
 	t.env = []string{fmt.Sprint(mutantVariable, "=", id)}
@@ -161,29 +160,4 @@ func short(text string) string {
 		text = text[:107] + "..."
 	}
 	return text
-}
-
-// runTests runs the unit tests of the mutant's package, and of core, against what no seed killed.
-func (s *mutantSweep) runTests(ctx context.Context, t *tree) error {
-	for _, r := range s.log.inOrder() {
-		if r.tests != "" || r.fate != fateSurvived && r.fate != fateNotReached {
-			continue
-		}
-		m := &s.all[r.id]
-		if err := t.change(m.path, m.apply); err != nil {
-			return err
-		}
-		r.tests = "killed"
-		if t.run(ctx, "test", "-trimpath", "-vet=off", "-failfast", "-timeout", "3m", "./core", "./"+path.Dir(m.path)) == nil {
-			r.tests = "pass"
-		}
-		if err := errors.Join(t.revert(), ctx.Err()); err != nil {
-			return err
-		}
-		if err := s.log.add(r); err != nil {
-			return err
-		}
-		fmt.Println(r.line())
-	}
-	return nil
 }

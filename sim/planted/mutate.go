@@ -13,8 +13,6 @@ import (
 type mutant struct {
 	path      string
 	line, col int // where it is
-	probeLine int // and where coverage says whether it is run: for the conditions of a switch the switch itself
-	probeCol  int
 	operator  string
 	from, to  int // the bytes that are replaced
 	text      string
@@ -52,7 +50,8 @@ func mutantsOf(path, source string) ([]mutant, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &mutator{files: files, path: path, source: source, bodies: map[*ast.BlockStmt]bool{}, switches: map[ast.Node]token.Pos{}, whole: map[ast.Expr]bool{}}
+	m := &mutator{files: files, path: path, source: source, bodies: map[*ast.BlockStmt]bool{},
+		switches: map[ast.Node]bool{}, whole: map[ast.Expr]bool{}}
 	for _, d := range file.Decls {
 		if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil && !leftOutFunction(path, fn) {
 			m.bodies[fn.Body] = true
@@ -68,21 +67,16 @@ type mutator struct {
 	path     string
 	source   string
 	bodies   map[*ast.BlockStmt]bool // of functions: a return at their end goes nowhere else
-	switches map[ast.Node]token.Pos  // of clauses without a tag
+	switches map[ast.Node]bool       // of clauses without a tag
 	whole    map[ast.Expr]bool       // conditions, which are negated as a whole
-	probe    token.Pos               // where the conditions of a switch are counted
 	found    []mutant
 }
 
 func (m *mutator) add(operator string, from, to token.Pos, text string) {
 	at, end := m.files.Position(from), m.files.Position(to)
-	probe := at
-	if m.probe.IsValid() {
-		probe = m.files.Position(m.probe)
-	}
 	old := m.source[at.Offset:end.Offset]
 	text += strings.Repeat("\n", max(strings.Count(old, "\n")-strings.Count(text, "\n"), 0))
-	m.found = append(m.found, mutant{m.path, at.Line, at.Column, probe.Line, probe.Column, operator, at.Offset,
+	m.found = append(m.found, mutant{m.path, at.Line, at.Column, operator, at.Offset,
 		end.Offset, text, old, "", [32]byte{}})
 }
 
@@ -106,7 +100,7 @@ func (m *mutator) visit(n ast.Node) bool {
 	case *ast.SwitchStmt:
 		if n.Tag == nil {
 			for _, c := range n.Body.List {
-				m.switches[c] = n.Pos()
+				m.switches[c] = true
 			}
 		}
 	case *ast.CaseClause:
@@ -137,17 +131,14 @@ func (m *mutator) visit(n ast.Node) bool {
 // persists are the methods that make the disk keep something, and tell nothing but an error.
 var persists = map[string]bool{"Sync": true, "SyncData": true, "SyncDir": true, "SyncAll": true}
 
-// clause walks through a case: what it compares is counted where its switch is, what it does where it stands.
+// clause mutates the statements of a case, and its conditions if the switch has no tag.
 func (m *mutator) clause(n *ast.CaseClause) {
-	before := m.probe
-	if at, ok := m.switches[n]; ok {
-		m.probe = at
+	if m.switches[n] {
 		for _, e := range n.List {
 			m.negate(e)
 			ast.Inspect(e, m.visit)
 		}
 	}
-	m.probe = before
 	m.statements(n.Body, false)
 	for _, s := range n.Body {
 		ast.Inspect(s, m.visit)

@@ -3,8 +3,6 @@ package main
 import (
 	"go/parser"
 	"go/token"
-	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -96,45 +94,6 @@ func TestLeftOut(t *testing.T) {
 		"disk/store/store.go": false, "core/testdata/x.txt": false, "coretwo/x.go": false} { // any order: each for itself
 		if isMutated(path) != want {
 			t.Errorf("%s: %t", path, !want)
-		}
-	}
-}
-
-// A condition of a switch is run where the switch is: no block of coverage has it. What is within a function literal is run where that is.
-func TestWhereItIsRun(t *testing.T) {
-	found, err := mutantsOf("p.go", "package p\n\nfunc f() {\n\tswitch {\n\tcase a:\n\t\tx = func() { g() }\n\t}\n}\n")
-	if err != nil || len(found) != 3 {
-		t.Fatal(found, err)
-	}
-	outer, inner := block{3, 10, 4, 9, true}, block{6, 15, 6, 21, false}
-	c := coverage{"p.go": {outer, {5, 9, 6, 22, true}, inner}}
-	for i, want := range []bool{true, true, false} { // the condition, the assignment, the call
-		if m := &found[i]; c.runs(m) != want {
-			t.Errorf("%s at %d, by %d: %t", m.change(), m.line, m.probeLine, !want)
-		}
-	}
-	tests := coverage{"p.go": {{1, 1, 9, 1, true}}}
-	if got := tests.reach(&found[0]); got != reachedByTests {
-		t.Error(got)
-	}
-	tests["p.go"][0].run = false
-	if got := tests.reach(&found[0]); got != reachedByNone {
-		t.Error(got)
-	}
-}
-
-// Blocks may be counted several times; a file that says nothing is none.
-func TestReadCoverage(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "x.cover")
-	for text, want := range map[string]coverage{ // any order: each for itself
-		"mode: set\n": nil,
-		"mode: set\nodradek/core/a.go:1.2,3.4 5 0\nodradek/core/a.go:1.2,3.4 5 1\nodradek/core/a.go:7.8,9.10 1 0\n": {"core/a.go": {{1, 2, 3, 4, true}, {7, 8, 9, 10, false}}},
-	} {
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		if got, err := readCoverage(path); !reflect.DeepEqual(got, want) || (err == nil) != (want != nil) {
-			t.Errorf("%q: %v, %v", text, got, err)
 		}
 	}
 }
