@@ -42,7 +42,7 @@ var purePackages = []pureGroup{
 	{"internal/services/mirroring", "maps"},
 	{"internal/services/iceberg/writer internal/services/iceberg/kafkalog", "context encoding/json io path"},
 	// Reflection checks responses and metadata of any type.
-	{"sim/drill sim/oracle/model sim/oracle/tierrules sim/oracle/imagesum",
+	{"sim/drill sim/oracle/model sim/oracle/imagesum",
 		"io path reflect maps encoding/json"},
 	{"sim", "io path context"},
 }

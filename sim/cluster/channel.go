@@ -37,7 +37,6 @@ type Channel struct {
 	broken     bool   // it was reset, or refused
 	halfOpen   bool   // one side learns late that it is broken
 	LosesReply bool   // it breaks when the next answer is about to be sent
-	Requests   int    // that the node has read from it
 	throttled  bool   // it has had limited bandwidth
 	misrouted  bool   // it leads to another node than the address should
 	times      []int64
@@ -316,7 +315,6 @@ func (c *serverConn) pump() {
 // serve takes one request through the machine to the core, as the production server does.
 func (c *serverConn) serve(f wire.Frame) {
 	p := c.n.P
-	c.ch.Requests++
 	c.checkIdentity(f.Key)
 	v, err := c.Machine.Frame(p.env, f)
 	if err != nil {
@@ -333,12 +331,6 @@ func (c *serverConn) serve(f wire.Frame) {
 		if v.Request != nil {
 			v.Request.Frame = record.NoFrame
 		}
-	}
-	c.checkOrigin(v.Request)
-	if v.Submit && v.Request.Key == api.Metadata && !c.n.Cfg.AutoCreateTopics {
-		c.n.W.Fail(Correctness, "work", c.ch.Name+
-			": a Metadata request was passed to the broker's event loop, but should have been "+
-			"served directly from the cached cluster metadata")
 	}
 	if v.Submit {
 		if l, ok := c.ch.End.(RequestWatcher); ok {

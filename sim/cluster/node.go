@@ -66,8 +66,6 @@ type Node struct {
 
 	demotedAt Time // the last time at which it was demoted
 
-	swapsAtStart []string // see interruptedSwaps
-
 	moveCut  bool // a start has found what a move between directories had left
 	RotsTail bool // what rots just now need not be committed
 
@@ -111,7 +109,6 @@ type process struct {
 	roles *replicarules.Checker // nil if the roles of its replicas are not checked
 
 	model   *model.Broker // likewise, and before the first metadata
-	tier    *tierModel    // nil until the first step of a broker with an object store
 	moment  oracle.Conditions
 	started Time
 	pool    *pool
@@ -390,7 +387,6 @@ func (n *Node) start() {
 	}
 	n.W.FaultHooks.BeforeRecovery(n)
 	n.markMoves()
-	n.swapsAtStart = n.interruptedSwaps()
 	n.W.Note(n.Name, "starts")
 	events, err := n.recoverDirs()
 	if n.Cut {

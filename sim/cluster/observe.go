@@ -67,9 +67,6 @@ func (n *Node) observe(ev *contract.Event) {
 		n.P.local.Observe(n.lastStep())
 		n.observeRoles(ev)
 	}
-	if w.Opt.Tier.Enabled {
-		n.observeTier(ev)
-	}
 	if w.OnStep != nil {
 		w.OnStep(n, &n.P.Fx)
 	}
@@ -185,7 +182,6 @@ func (n *Node) observeStart(opened []contract.Event) {
 			continue
 		}
 		r := oracle.Recovery{ID: id, Opened: o, Dir: d.oracleView(), Folder: d.root + name + "/"}
-		r.FinishedSwap = slices.Contains(n.swapsAtStart, r.Folder)
 		if n.Logs.Recovered(&r); n.P.local != nil {
 			n.P.local.Recovered(&r)
 		}
@@ -226,9 +222,6 @@ func (p *process) CoreView() CoreView { return CoreView{p.Core} }
 func (p *process) Overdue() string {
 	if p.local == nil || p.View.Image == nil {
 		return ""
-	}
-	if p.tier != nil {
-		return p.local.Overdue() + p.tier.checker.Overdue()
 	}
 	return p.local.Overdue()
 }

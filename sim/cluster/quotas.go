@@ -59,7 +59,7 @@ func (c *serverConn) quotaRequest(r *contract.Request, f *wire.Frame) {
 	switch {
 	case r.Produce != nil:
 		u.Key, u.Least, u.Most = quota.Keys[quota.Produce], int64(len(f.Data)), int64(len(f.Data))+4
-	// A broker that is not registered counts as a client. Oracle origin checks FromNode.
+	// A broker that is not registered counts as a client.
 	case r.Fetch != nil && (c.ch.From == nil || !r.FromNode), r.Key == api.ShareFetch:
 		u.Key = quota.Keys[quota.Fetch]
 	case r.Key == api.CreateTopics || r.Key == api.DeleteTopics || r.Key == api.CreatePartitions:

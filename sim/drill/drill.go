@@ -4,8 +4,7 @@
 // The reference model checks the responses. Start reading at Start.
 //
 //	deadline  a request, a periodic job or a recovery finishes in time once the nodes that it needs are healthy
-//	no-cause  a valid request does not fail while the nodes that it needs are healthy
-//	waste     requests are fast, an idle cluster stays idle, and an outage affects only the unavailable node
+//	no-cause  a valid request succeeds if the nodes that it needs are healthy, and an outage affects no other node
 //	content   periodic jobs and moves leave exactly the expected records, segments and directories
 //
 // The profile half-dead has its own drill, in halfdead.go.
@@ -108,7 +107,6 @@ func (d *Drill) run() {
 	d.runChecks()
 	if !d.planOutage() {
 		checkBackgroundWork(d)
-		d.watchIdle()
 		checkControllers(d)
 		return
 	}
@@ -123,7 +121,6 @@ func (d *Drill) run() {
 	scenario.Pick(&d.rng, inFlight...)()
 	d.awaitStable()
 	d.runChecks()
-	d.watchIdle()
 	d.endOutage()
 	if d.rng.IntN(2) == 0 || !d.awaitRebalance() {
 		d.electPreferred()

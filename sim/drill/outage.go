@@ -188,7 +188,7 @@ func (d *Drill) fencingBound() Time {
 func checkOtherNodesUnaffected(d *Drill) {
 	o, now := &d.outage, d.image()
 	if o.node != o.controller && d.w.Quorum.Epoch() != o.epoch {
-		d.fail("waste", "the controller quorum went from epoch %d to %d although its leader %s is healthy", o.epoch,
+		d.fail("no-cause", "the controller quorum went from epoch %d to %d although its leader %s is healthy", o.epoch,
 			d.w.Quorum.Epoch(), o.controller.Name)
 	}
 	before := o.checked
@@ -197,7 +197,7 @@ func checkOtherNodesUnaffected(d *Drill) {
 	}
 	for _, n := range d.brokers() {
 		if b, ok := now.Broker(n.Self()); !ok || b.Fenced {
-			d.fail("waste", "the controller fenced the healthy broker %s", n.Name)
+			d.fail("no-cause", "the controller fenced the healthy broker %s", n.Name)
 		}
 	}
 	for t := range before.Topics() {
@@ -215,11 +215,11 @@ func checkPartitionChange(d *Drill, name string, was, is *image.Partition) {
 	out := d.outage.node.Self()
 	for _, id := range was.Isr {
 		if id != out && !slices.Contains(is.Isr, id) {
-			d.fail("waste", "the healthy replica %s was removed from the ISR of %s", d.node(id).Name, name)
+			d.fail("no-cause", "the healthy replica %s was removed from the ISR of %s", d.node(id).Name, name)
 		}
 	}
 	if was.Leader != is.Leader && was.Leader != out && was.Leader != record.NoNode && is.Leader != is.Replicas[0] {
-		d.fail("waste", "the healthy broker %s lost the leadership of %s", d.node(was.Leader).Name, name)
+		d.fail("no-cause", "the healthy broker %s lost the leadership of %s", d.node(was.Leader).Name, name)
 	}
 }
 

@@ -23,7 +23,7 @@ func checkFetchLimits(d *Drill) {
 	waiting, began := fetchRequest(t.name, partition, end-1), d.w.Now
 	waiting.MinBytes, waiting.MaxWaitMillis = 1000, int32(wait/millisecond)
 	if d.do(step{to: to, req: waiting, allowedWait: wait}); d.w.Now-began < wait {
-		d.fail("waste", "a fetch returned fewer than its minimum bytes after %s, although it may wait %s",
+		d.fail("no-cause", "a fetch returned fewer than its minimum bytes after %s, although it may wait %s",
 			d.w.Now-began, wait)
 	}
 

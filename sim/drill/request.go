@@ -146,7 +146,7 @@ func (d *Drill) awaitResponse(c *conn, s step) (resp kmsg.Response, problem stri
 			describe(s.req), s.why)
 	}
 	if took := d.w.Now - c.sent; c.sent >= d.stableAt && took > s.allowedWait+latencyBound {
-		d.fail("waste", "%s took %s for a %s, and the limit is %s", c.node.Name, took, describe(s.req),
+		d.fail("deadline", "%s took %s for a %s, and the limit is %s", c.node.Name, took, describe(s.req),
 			s.allowedWait+latencyBound)
 	}
 	return c.resp, ""

@@ -28,7 +28,7 @@ func (d *Drill) createTopic(partitions int32, replicas int, configs ...string) *
 	for _, p := range created.Partitions {
 		// As in Kafka, the controller spreads replicas over racks even if a rack has only fenced brokers.
 		if len(p.Isr) < replicas && d.w.Opt.Moves.Racks == 0 {
-			d.fail("waste", "a new partition has the replicas %v and the ISR %v, although %d brokers are healthy",
+			d.fail("no-cause", "a new partition has the replicas %v and the ISR %v, although %d brokers are healthy",
 				p.Replicas, p.Isr, len(d.brokers()))
 		}
 	}

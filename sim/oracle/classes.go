@@ -28,11 +28,11 @@ var classes = map[Class][]string{
 		inconsistent-offsets duplicate lost-write unseen G1a phantom poll-skip nonmonotonic-poll nonmonotonic-send
 		nonlinearizable wipe`),
 	Internal: append(strings.Fields(`
-		precondition model determinism D1 D2 L3 L4 L5 L6 L8 L9 L10 L11 deadline no-cause waste half-dead demotion
-		actions healing R6 R10 R12 P4 M6 T6 T8 W3 Q2 Q7 Q9 V2 V4 H5 share-limits O4 O6 O7 O9 O10 I3 U3
-		buffer calls checkpoint churn cleaner clock copies create deposed directory evidence fields frames full identity
-		image indexed joins leftover metadata mirror origin paused prefetch prepare protocol ready recovered refused
-		repair reply resign restored send session space start stray throttle timeout timestamps work`), "passed over"),
+		precondition model determinism D1 D2 L3 L4 L5 L6 L8 L9 L10 L11 deadline no-cause half-dead demotion
+		actions healing R6 R10 R12 P4 M6 T6 T8 W3 Q2 Q7 Q9 V2 V4 H5 share-limits O4 O6 O7 I3 U3
+		buffer checkpoint churn cleaner clock copies create deposed directory evidence fields frames full identity
+		image indexed joins leftover metadata mirror paused prefetch prepare protocol ready recovered refused
+		repair reply resign restored send session space start stray throttle timeout timestamps`), "passed over"),
 	Simulator: strings.Fields(`simulator-panic undecided bared edit life page tidied`),
 }
 

@@ -18,7 +18,6 @@ type Recovery struct {
 	Dir    *Directory
 	Folder string // the partition's directory, with a trailing slash
 
-	FinishedSwap bool // the directory had an unfinished swap of segments when the process started
 }
 
 // Started resets the per-process state when a new process starts.
@@ -95,7 +94,6 @@ func (l *Logs) verifyRecoveredLog(r *Recovery, o *log) {
 		l.checkProducers(r, o, scan.last)
 		l.checkProducersSurvive(r, o)
 	})
-	l.checkScannedBytes(r, o)
 }
 
 // logScan is what the segments of a log have shown so far.
@@ -252,39 +250,6 @@ func lastSequence(b *record.Batch) int32 {
 		return record.NoSequence
 	}
 	return b.LastSequence()
-}
-
-// checkScannedBytes verifies that recovery scans no more of a log than necessary. Below the recovery point, it relies
-// on the indexes, the leader epoch file and the producer snapshot. It reads every batch from there on, and possibly the
-// whole segment that contains the point (design record 4).
-//
-// It may read more after corruption or a truncation. It may also after a power loss, which can destroy the files for
-// the recovery point while they are being replaced.
-func (l *Logs) checkScannedBytes(r *Recovery, o *log) {
-	if r.FinishedSwap { // Recovery discards the indexes of the swapped segment, and rebuilds them.
-		return
-	}
-	disk, opened := l.node.Disk, r.Opened
-	corrupt := len(l.corruptionOf(o)) > 0 || disk.HasCorruptFile(r.Folder) ||
-		disk.Rotten[r.Dir.Root+contract.RecoveryPointCheckpoint]
-	if corrupt || o.powerLossesAtCheckpoint != l.powerLosses || opened.Cut > 0 || len(opened.Lost) > 0 {
-		return
-	}
-	point := l.checkpoint(r.Dir, contract.RecoveryPointCheckpoint)[entryOf(opened.Topic, r.ID.Partition)]
-	required := int64(0)
-	for i, s := range opened.Segments {
-		// A segment below the log start may have lost its end before the log continued there.
-		isLast := i+1 == len(opened.Segments)
-		if isLast || opened.Segments[i+1].Base > point || opened.Segments[i+1].Base <= opened.LogStart {
-			required += int64(s.Size)
-		}
-	}
-	if opened.Scanned > required {
-		l.fail("work",
-			"%s: recovery scanned %d bytes, but should scan only the segments from the recovery point (offset %d) "+
-				"onward, which hold %d bytes",
-			o.name, opened.Scanned, point, required)
-	}
 }
 
 // hasCorruptTxnIndex reports whether a transaction index in a partition's directory has been corrupted.

@@ -89,7 +89,7 @@ func TestBugsFitTheTree(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, b := range append(bugs, isolations()...) {
+	for _, b := range append(bugs, (&bug{}).isolation()) {
 		if _, err := b.changedFunctions(root); err != nil {
 			t.Error(err)
 		}

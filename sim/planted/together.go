@@ -34,7 +34,7 @@ type simulators struct {
 func newSimulators(t *tree, bugs []bug, dir string) (s *simulators, err error) {
 	s = &simulators{tree: t, batch: map[int]*mutant{}, functions: map[string][]string{}}
 	sum := sha256.New()
-	for _, b := range slices.Concat(bugs, isolations()) {
+	for _, b := range append(slices.Clip(bugs), (&bug{}).isolation()) {
 		changed, err := b.changedFunctions(t.root)
 		if err != nil {
 			return nil, err

@@ -11,8 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"odradek/sim/scenario"
 )
 
 // tree is a copy of the source. Bugs are planted in it one after another; the tree itself is never touched.
@@ -103,27 +101,14 @@ func (t *tree) build(ctx context.Context) error {
 	return t.run(ctx, "build", "-trimpath", "-o", simulator, "./sim/planted")
 }
 
-// isolation returns the change that disables the oracles precondition, O9 and O10 unless the bug names them. They
-// detect most bugs of the controller, of replication and of tiered storage at once, so no run would reach the oracles
-// that such a bug is meant to test.
+// isolation returns the change that disables the oracle precondition unless the bug names it. It detects most bugs of
+// the controller and of replication at once, so no run would reach the oracles that such a bug is meant to test.
 func (b *bug) isolation() bug {
-	change := bug{name: "without"}
 	if b.class != harmless && !b.allowed("precondition") {
-		change.name, change.edits = "without-preconditions", slices.Clone(noPreconditions)
+		return bug{name: "without-preconditions", edits: slices.Clone(noPreconditions)}
 	}
-	if b.class != harmless && b.profile == scenario.Tier && !b.allowed("O9") && !b.allowed("O10") {
-		change.name, change.edits = change.name+"-tier-rules", append(change.edits, noTierRules)
-	}
-	return change
+	return bug{name: "without"}
 }
-
-// isolations returns each result of isolation that changes something.
-func isolations() []bug {
-	return []bug{(&bug{}).isolation(), (&bug{profile: scenario.Tier}).isolation(),
-		(&bug{profile: scenario.Tier, oracles: []string{"precondition"}}).isolation()}
-}
-
-var noTierRules = edit{path: "sim/cluster/observe.go", old: "\t\tn.observeTier(ev)\n"}
 
 var noPreconditions = []edit{{path: "sim/oracle/local/local.go", old: "\tc.records.Observe(s)\n"},
 	{path: "sim/cluster/observe.go", old: "\t\tn.observeRoles(ev)\n"},

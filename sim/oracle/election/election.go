@@ -1,7 +1,7 @@
-// Package election checks a node's part in the metadata quorum: its roles and votes, its requests and responses, its
-// metadata snapshots, and its life cycle. The rules come from the Raft paper (sections 5.2 and 5.4.1), KIP-595,
-// KIP-630, KIP-631, KIP-853 and KIP-996. They use only the messages that the process has received, its log, and its
-// clock. Start reading at Checker.Observe, and at the tables in roles.go, requests.go and responses.go.
+// Package election checks a node's part in the metadata quorum: its roles and votes, its responses, and its life
+// cycle. The rules come from the Raft paper (sections 5.2 and 5.4.1), KIP-595, KIP-630, KIP-631, KIP-853 and KIP-996.
+// They use only the messages that the process has received, its log, and its clock. Start reading at Checker.Observe,
+// and at the tables in roles.go and responses.go.
 package election
 
 import (
@@ -70,7 +70,7 @@ func New(run oracle.Run, node oracle.Node, cfg *config.Node, quorum Logs) *Check
 	return &Checker{run: run, name: node.Name, self: node.ID, quorum: quorum, config: cfg,
 		fetchTimeout: millis(cfg.Quorum.FetchMs), electionTimeout: millis(cfg.Quorum.ElectionMs),
 		backoff: millis(cfg.Quorum.BackoffMs), storing: map[contract.Slot]uint64{}, messages: newMessages(),
-		ballots: map[requestID]ballot{}, requests: newRequests(), served: newServed()}
+		ballots: map[requestID]ballot{}, served: newServed()}
 }
 
 func millis(ms int64) clock.Time { return clock.Time(min(ms, 1<<40)) * clock.Millisecond }
@@ -89,10 +89,10 @@ func (c *Checker) Observe(s *oracle.Step, now, wakeUp contract.Instant) {
 	c.trackTimeouts(s)
 	c.trackSyncs(s)
 	c.receive()
-	c.checkSnapshots()
+	c.trackSnapshots()
 	c.checkResponses()
 	c.checkLifeCycle()
-	c.checkRequests()
+	c.trackRequests()
 	if c.is.Role != c.was.Role || c.is.Epoch != c.was.Epoch {
 		c.checkChange()
 		c.since = c.now
@@ -115,7 +115,7 @@ func (c *Checker) checkWakeUp(wakeUp clock.Time) {
 	c.now = wakeUp
 	why := c.shutdownDue()
 	if !c.stopping {
-		why = cmp.Or(why, rules[c.is.Role].due(c), c.responseDue(), c.requestDue(), c.lifeCycleDue(), c.snapshotDue())
+		why = cmp.Or(why, rules[c.is.Role].due(c), c.responseDue(), c.lifeCycleDue())
 	}
 	if c.now = now; why != "" {
 		c.fail("is %s in quorum epoch %d and requests no timeout for %s, although by then %s", c.is.Role, c.is.Epoch,

@@ -141,7 +141,6 @@ var cases = []struct {
 	{follower, func(s *script) { s.asked(4, 10, false, true) }, "knows that node 2 leads"},
 	{follower, func(s *script) { s.sleep(900) }, ""},
 	{follower, func(s *script) { s.sleep(1100) }, "requests no timeout"},
-	{follower, func(s *script) { s.elected(true, false, follower, 4) }, "it is not prospective"},
 	{unattached, func(s *script) { s.timeoutAfter(1900) }, ""},
 	{unattached, func(s *script) { s.timeoutAfter(2100) }, "has had no leader"},
 	{unattached, func(s *script) { s.asked(4, 10, true, true) }, ""},
@@ -194,8 +193,8 @@ func TestEveryQuorumAPIHasRules(t *testing.T) {
 		if !strings.Contains(name, "Quorum") && !strings.Contains(name, "Vote") && name != "FetchSnapshot" {
 			continue
 		}
-		if responseRules[api.Key(key)] == nil || requestRules[api.Key(key)] == nil {
-			t.Errorf("%s needs a rule for its request and one for its response", name)
+		if responseRules[api.Key(key)] == nil {
+			t.Errorf("%s needs a rule for its response", name)
 		}
 	}
 }

@@ -61,7 +61,6 @@ func (c *Checker) forgetRole() {
 	clear(c.contacts)
 	clear(c.grants)
 	clear(c.progress)
-	c.inRole = roleRequests{sent: map[oracle.Voter]clock.Time{}}
 }
 
 // leaderResigned reports whether the node has received EndQuorumEpoch in its current role.
@@ -125,7 +124,6 @@ func (c *Checker) receive() {
 		if delete(c.calls, ev.Call); ev.Answer != nil {
 			c.receiveResponse(call, ev.Answer)
 		}
-		c.requestEnded(call, ev.Answer)
 	}
 	for i := range c.step.Effects.Replies {
 		id := requestID{c.step.Effects.Replies[i].Conn, c.step.Effects.Replies[i].Correlation}
@@ -200,7 +198,6 @@ func (c *Checker) receiveResponse(call *sentCall, answer kmsg.Response) {
 			}
 			if p.ErrorCode == 0 {
 				c.fetchedAt = c.now
-				c.trackCatchUp(p, current && call.Node == c.was.Leader)
 				c.touch(call.Node, current && !c.stopping)
 			}
 		}

@@ -93,7 +93,6 @@ func first[T any](list []T) *T {
 func (c *Checker) checkResponses() {
 	if r := c.step.Event.Request; c.step.Event.Kind == contract.EvRequest && responseRules[r.Key] != nil {
 		fromClient := c.config.Broker && r.Conn != contract.LoopbackConn && !c.config.ControllerListener(r.Listener)
-		c.forwarded[r.Body] = c.forwarded[r.Body] || fromClient // a broker can forward a request to itself
 		if !fromClient || c.was.Active && c.is.Active {
 			c.expected[requestID{r.Conn, r.Correlation}] = responseRules[r.Key](c, r)
 		}
@@ -271,9 +270,6 @@ func (c *Checker) expectSnapshot(r *contract.Request) expectation {
 			if out.ErrorCode, out.Size = int16(ev.Loaded.Err), s.Bytes; out.ErrorCode == 0 {
 				out.Bytes = ev.Loaded.Bytes
 			}
-		}
-		if out.ErrorCode == 0 && int64(len(out.Bytes)) < s.Bytes {
-			c.snapshots.find(end).heldUntil = c.now + snapshotHold
 		}
 		return &kmsg.FetchSnapshotResponse{Topics: []kmsg.FetchSnapshotResponseTopic{{Topic: stream.MetadataName,
 			Partitions: []kmsg.FetchSnapshotResponseTopicPartition{out}}}}

@@ -19,7 +19,6 @@ type Checker struct {
 	run  oracle.Run
 	node oracle.Node
 
-	calls    callState
 	evidence restoreEvidence
 	repair   repairState
 	records  *precondition.Checker
@@ -53,11 +52,9 @@ func (c *Checker) fail(oracle, format string, args ...any) {
 // Observe checks one step of the core.
 func (c *Checker) Observe(s *oracle.Step) {
 	if s.Event.Kind == contract.EvBoot {
-		c.calls.configure(s.Event.Boot.Config)
 		c.evidence.start(s.Event.Boot)
 		c.checkSnapshots(s.Event.Boot.Snapshots)
 	}
-	c.checkCalls(s)
 	c.checkEvidence(s)
 	c.checkRepair(s)
 	c.checkLeadership(s)

@@ -12,5 +12,5 @@ const adminsNotModelled = " " +
 	"Envelope ControllerRegistration " +
 	// The host serves it. The model checks that brokers advertise it, and package tablecheck checks its results.
 	"ManageIceberg " +
-	// The packages tierrules and mirrorcheck are the models of Odradek's own requests.
+	// The packages tiercheck and mirrorcheck check the results of Odradek's own requests.
 	"AlterTier ManageTier RestoreBackup MirrorAppend AlterMirror DescribeMirrors "

@@ -12,7 +12,7 @@ import (
 )
 
 // notModelled lists the served APIs that have no model yet. Other oracles check some fields of their responses.
-// Package election models the APIs of the metadata quorum, and package tierrules the status of tiered storage.
+// Package election models the APIs of the metadata quorum.
 const notModelled = logsNotModelled + groupsNotModelled + adminsNotModelled
 
 func TestEveryAPIIsModelledOrListed(t *testing.T) {

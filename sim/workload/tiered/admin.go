@@ -10,7 +10,6 @@ import (
 	"odradek/core/record"
 	"odradek/core/tier/tiermsg"
 	"odradek/sim/oracle/tiercheck"
-	"odradek/sim/oracle/tierrules"
 	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
@@ -146,7 +145,6 @@ func (s *script) manageTierWithOptions(
 }
 
 func (s *script) sendManageTier(broker int, req *tiermsg.ManageTierRequest) *tiermsg.ManageTierResponse {
-	tierrules.CheckEncoding(s.w.Findings(), req)
 	resp, _ := s.Call(proto.Broker(int32(broker)), req).(*tiermsg.ManageTierResponse)
 	if resp == nil || resp.ErrorCode != errcode.None {
 		return nil

@@ -82,7 +82,7 @@ func (r *run) audit(s *script) {
 	}
 }
 
-// probeStatus sends the ManageTier actions that other scripts rarely use to random brokers, for oracle O10.
+// probeStatus sends the ManageTier actions that other scripts rarely use to random brokers.
 func (r *run) probeStatus(s *script) {
 	for ; r.inFaultPhase(); s.SleepUpTo(150 * millisecond) {
 		req := &tiermsg.ManageTierRequest{AllTopics: !s.OneIn(4), Topics: []string{scenario.Pick(s.rng, r.topics()...)},

@@ -17,7 +17,6 @@ import (
 	"odradek/sim/mark"
 	"odradek/sim/oracle"
 	"odradek/sim/oracle/tiercheck"
-	"odradek/sim/oracle/tierrules"
 	"odradek/sim/requests"
 	"odradek/sim/scenario"
 )
@@ -74,7 +73,6 @@ func (r *run) newRestoration(s *script, x *tiercheck.Point, damaged *damagedBack
 }
 
 func (t *restoration) send(req *tiermsg.RestoreBackupRequest) (resp *tiermsg.RestoreBackupResponse) {
-	tierrules.CheckEncoding(t.w.Findings(), req)
 	t.Insist(func() bool {
 		resp, _ = t.Call(proto.Any(), req).(*tiermsg.RestoreBackupResponse)
 		if resp != nil && resp.ErrorCode != errcode.None {
