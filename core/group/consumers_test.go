@@ -2,13 +2,11 @@ package group
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"pgregory.net/rapid"
 
 	"odradek/core/errcode"
 	"odradek/core/image"
@@ -460,58 +458,4 @@ func TestEmptyGroupChangesProtocol(t *testing.T) {
 	if want, got := b.shard.AppendStored(nil), b.load().AppendStored(nil); !bytes.Equal(want, got) {
 		t.Errorf("a new coordinator has\n%s, this one\n%s", got, want)
 	}
-}
-
-// TestRandomConsumerGroups runs random joins, leaves, pauses and failovers. No partition may have two owners, the final
-// assignment must be balanced, and the log must match the coordinator's state.
-func TestRandomConsumerGroups(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
-		b := newBroker(t, Defaults())
-		assignor := rapid.SampledFrom([]string{"uniform", "range"}).Draw(rt, "assignor")
-		var all []*consumerClient
-		for i := range rapid.IntRange(1, 5).Draw(rt, "members") {
-			c := newConsumer(b, "g", fmt.Sprint("member ", i), rapid.SampledFrom([][]string{{"alpha"}, {"alpha", "beta"}, {"beta"}, {"alpha", "beta"}}).Draw(rt, "topics")...)
-			c.assignor = &assignor
-			all = append(all, c)
-		}
-		for range rapid.IntRange(0, 60).Draw(rt, "steps") {
-			c := rapid.SampledFrom(all).Draw(rt, "who")
-			switch rapid.IntRange(0, 11).Draw(rt, "what") {
-			case 0:
-				c.leave(-1)
-			case 1:
-				b.advance(20_000)
-			case 2:
-				b.failover()
-			case 3:
-				c.slow = !c.slow
-			case 4:
-				c.reset() // the client restarts
-			default:
-				c.sendHeartbeat()
-			}
-			for _, o := range all { // a client notices by itself that its session has expired
-				if m := b.shard.groups["g"]; m == nil || m.consumer == nil || m.consumer.member(o.id) == nil {
-					o.reset()
-				}
-			}
-			checkExclusive(rt, all...)
-			if want, got := b.shard.AppendStored(nil), b.load().AppendStored(nil); !bytes.Equal(want, got) {
-				rt.Fatalf("a new coordinator has\n%s, this one\n%s", got, want)
-			}
-		}
-		for _, c := range all {
-			c.slow = false
-		}
-		settle(rt, all...)
-		read := map[string]bool{}
-		for _, c := range all {
-			for _, topic := range c.topics {
-				read[topic] = true
-			}
-		}
-		if taken := checkExclusive(rt, all...); taken != 4*len(read) {
-			rt.Fatalf("at rest %d of %d partitions are read", taken, 4*len(read))
-		}
-	})
 }

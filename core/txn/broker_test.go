@@ -27,6 +27,7 @@ type broker struct {
 	calls     []coordinator.Call
 	timers    timer.Queue[uint64]
 	responses map[uint64]kmsg.Response
+	requests  []kmsg.Request // all that ask has sent
 	token     uint64
 	version   int16 // transaction.version
 	after     func()
@@ -107,6 +108,7 @@ func (b *broker) do(call func()) {
 func (b *broker) ask(q kmsg.Request) kmsg.Response {
 	b.t.Helper()
 	b.token++
+	b.requests = append(b.requests, q)
 	r := &coordinator.Request{Token: b.token, Body: q}
 	b.do(func() { b.shard.Request(&b.in, r, b.out) })
 	if b.responses[b.token] == nil {

@@ -30,13 +30,15 @@ type client struct {
 	version  int16 // the EndTxn version
 }
 
-// TestRandomTransactions runs random transactions with shared IDs, failovers, lost markers and write failures. The log
-// must always have valid state transitions and match the coordinator, and every transaction must eventually complete.
+// TestRandomTransactions runs random transactions with shared IDs, failovers, lost markers and write failures. A client
+// may stop at any step, and repeat any earlier request with or without a change. The log must always have valid state
+// transitions and match the coordinator. Every transaction must end, both with active clients and with timers alone.
 func TestRandomTransactions(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		version := int16(rapid.IntRange(0, 2).Draw(rt, "transaction.version"))
 		b := newBroker(rt, version)
-		w := &randomRun{t: rt, b: b, lastStored: map[string]storedState{}, issued: map[coordinator.Producer]bool{}}
+		w := &randomRun{t: rt, b: b, lastStored: map[string]storedState{}, issued: map[coordinator.Producer]bool{},
+			open: map[openTransaction]bool{}}
 		b.after = w.check
 		for i := range 3 {
 			c := &client{id: fmt.Sprint("t", i/2), producer: coordinator.NoProducer, version: 4}
@@ -59,37 +61,30 @@ func TestRandomTransactions(t *testing.T) {
 			w.step()
 		}
 		b.in.Refused = errcode.None
-		for range 3 {
-			b.advance(61_000)
-			b.settle()
+		if rapid.Bool().Draw(rt, "active clients first") {
+			w.requireCommits()
 		}
-		for _, token := range w.holdableTokens {
-			if b.responses[token] == nil {
-				rt.Fatalf("request %d never got a response", token)
-			}
-		}
-		for _, x := range b.shard.order {
-			if x.state == Ongoing || x.state.decided() {
-				rt.Fatalf("%s did not stabilize: %+v", x.id, x)
-			}
-		}
+		w.requireEnded()
+		w.requireCommits()
 	})
 }
 
 type randomRun struct {
-	t              *rapid.T
-	b              *broker
-	clients        []*client
-	read           int
-	lastStored     map[string]storedState
-	issued         map[coordinator.Producer]bool
-	holdableTokens []uint64 // the tokens of requests that the coordinator may hold
+	t          *rapid.T
+	b          *broker
+	clients    []*client
+	read       int
+	lastStored map[string]storedState
+	issued     map[coordinator.Producer]bool
+	open       map[openTransaction]bool
 }
 
 func (w *randomRun) step() {
 	b := w.b
 	c := w.clients[rapid.IntRange(0, len(w.clients)-1).Draw(w.t, "who")]
-	switch rapid.SampledFrom([]string{"init", "add", "add", "add", "add patiently", "verify", "end", "end", "commit", "commit", "commit", "marker", "marker", "marker", "pass", "sleep", "failover", "refuse"}).Draw(w.t, "what") {
+	switch rapid.SampledFrom([]string{"init", "add", "add", "add", "add patiently", "verify", "end", "end", "repeat",
+		"repeat", "commit", "commit", "commit", "marker", "marker", "marker", "pass", "sleep", "failover",
+		"refuse"}).Draw(w.t, "what") {
 	case "init":
 		var had []coordinator.Producer
 		if c.producer != coordinator.NoProducer && rapid.Bool().Draw(w.t, "names what it has") {
@@ -105,13 +100,11 @@ func (w *randomRun) step() {
 		c.producer, w.issued[got] = got, true
 	case "add patiently":
 		who := rapid.SampledFrom([]string{"a client", "a broker", "a client with offsets"}).Draw(w.t, "by")
-		w.holdableTokens = append(w.holdableTokens, b.sendHoldable(addRequests(c.id, c.producer)[who]))
+		b.sendHoldable(addRequests(c.id, c.producer)[who])
+	case "repeat":
+		w.repeat()
 	case "add":
-		if c.version == 5 {
-			b.addAsBroker(c.id, c.producer, false, "alpha", int32(rapid.IntRange(0, 1).Draw(w.t, "partition")))
-		} else {
-			b.add(c.id, c.producer, "beta", int32(rapid.IntRange(0, 1).Draw(w.t, "partition")))
-		}
+		w.add(c, int32(rapid.IntRange(0, 1).Draw(w.t, "partition")))
 	case "verify":
 		if code := b.addAsBroker(c.id, c.producer, true, "alpha", 0); code == none &&
 			b.shard.ids[c.id].state != Ongoing {
@@ -126,7 +119,8 @@ func (w *randomRun) step() {
 		b.commit()
 	case "marker":
 		if len(b.calls) > 0 {
-			b.reply(rapid.SampledFrom([]errcode.Code{none, none, errcode.NotLeaderOrFollower, errcode.UnknownServerError, errcode.InvalidProducerEpoch}).Draw(w.t, "answer"))
+			w.reply(rapid.SampledFrom([]errcode.Code{none, none, errcode.NotLeaderOrFollower, errcode.UnknownServerError,
+				errcode.InvalidProducerEpoch}).Draw(w.t, "answer"))
 		}
 	case "pass":
 		b.advance(int64(rapid.IntRange(1, 300).Draw(w.t, "ms")))

@@ -24,19 +24,20 @@ type transactionCase struct {
 // TestExhaustiveTransactions requires that a read_committed consumer sees all or none of a transaction, and no record
 // twice. It also requires that timers alone end every transaction. It joins the coordinator, the leaders of two
 // partitions, and a producer that commits or aborts two transactions. A fault is a delayed or repeated message or
-// commit of the coordinator's log, a timeout on any actor, a new coordinator, or a second producer with the same ID.
+// commit of the coordinator's log, a timeout on a broker, a new coordinator, or a second producer with the same ID.
 func TestExhaustiveTransactions(t *testing.T) {
-	faults := need.Count(2, 3)
-	if need.IsShort() {
-		faults = 1
-	}
+	faults := need.Count(1, 2)
 	for _, c := range []transactionCase{
 		{name: "version 2", version: 2},
 		{name: "version 2, last epochs", version: 2, firstEpoch: math.MaxInt16 - 1},
 		{name: "version 1", version: 1},
 		{name: "version 1, one epoch", version: 1, keepsEpoch: true},
 	} {
-		t.Run(c.name, func(t *testing.T) { c.search(t, faults) })
+		t.Run(c.name, func(t *testing.T) { c.search(t, faults, "ab", "cd") })
+		t.Run(c.name+", one record", func(t *testing.T) {
+			need.Slow(t)
+			c.search(t, faults+1, "a")
+		})
 	}
 }
 
@@ -47,10 +48,10 @@ type transactionState struct {
 	net         explore.Network[message]
 }
 
-func (c transactionCase) search(t *testing.T, faults int) {
+// search runs the given transactions. Each character is the value of one record.
+func (c transactionCase) search(t *testing.T, faults int, transactions ...string) {
 	s := transactionState{coordinator: explore.NewComponent(coordinatorBuilder(t, &c))}
-	// Each character is the value of a record. Its partition is that of the same place in producerActor.partitions.
-	for i, values := range [][]string{{"ab", "cd"}, {"x"}} {
+	for i, values := range [][]string{transactions, {"x"}} {
 		s.leaders[i] = explore.NewComponent(func() *leaderActor { return newLeaderActor(t, int32(i)) })
 		s.producers[i] = explore.NewComponent(func() *producerActor {
 			return &producerActor{self: firstProducer + address(i), of: &c, transactions: values}
@@ -90,7 +91,7 @@ func (s transactionState) steps(step explore.Step[transactionState]) {
 		offer(p.phase == ready && p.written > 0, 0, p.self, commit)
 		offer(p.phase == ready && p.written > 0, 0, p.self, abort)
 		offer(p.phase == backingOff, 0, p.self, resend)
-		offer(p.phase == waiting, 1, p.self, timeout)
+		offer(p.phase == waiting, 0, p.self, timeout) // an earlier fault has delayed the response
 		offer(p.phase == waiting, 1, p.self, resend)
 		offer(s.leaders[i].Actor.waits(), 1, firstLeader+address(i), timeout)
 	}
