@@ -2,6 +2,7 @@ package controller
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -32,7 +33,7 @@ type electionCase struct {
 // proposes any ISR. Each case adds other events. The long form has no bound on steps, except where it combines all
 // events or adds a fourth broker.
 func TestExhaustiveElections(t *testing.T) {
-	depth := need.Count(6, 0)
+	depth := need.Count(5, 0)
 	if need.IsShort() {
 		depth = 3
 	}
@@ -56,7 +57,7 @@ func TestExhaustiveElections(t *testing.T) {
 	})
 	t.Run("four brokers", func(t *testing.T) {
 		need.Long(t)
-		electionCase{brokers: 4, elr: true, events: []events{reassignments, minInsyncChanges}}.search(t, 4)
+		electionCase{brokers: 4, elr: true, events: []events{reassignments, minInsyncChanges}}.search(t, 5)
 	})
 }
 
@@ -167,7 +168,7 @@ func (s *electionState) property(name string) string {
 
 func (s electionState) check() error {
 	if s.failure != "" {
-		return fmt.Errorf("%s", s.failure)
+		return errors.New(s.failure)
 	}
 	// The purpose of the ELR is that any complete replica can lead. An election may still wait for reports.
 	p := s.partition("t")

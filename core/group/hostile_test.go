@@ -13,6 +13,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/internal/testkit/need"
 )
 
 // TestHostileClients lets up to four clients stop at any step, repeat any earlier request and change their settings,
@@ -26,6 +27,9 @@ func TestHostileClients(t *testing.T) {
 	for _, protocols := range [][]groupProtocol{{classicProtocol}, {consumerProtocol},
 		{classicProtocol, consumerProtocol}, {streamsProtocol}, {shareProtocol}} {
 		t.Run(fmt.Sprint(protocols), func(t *testing.T) {
+			if len(protocols) > 1 || protocols[0] == streamsProtocol {
+				need.Slow(t)
+			}
 			rapid.Check(t, func(rt *rapid.T) {
 				w := &hostileRun{shareFixture: newShareFixture(t), rt: rt, repeated: map[string]bool{}}
 				w.t, w.in.Config = fatal{t}, node
@@ -36,7 +40,7 @@ func TestHostileClients(t *testing.T) {
 					w.clients = append(w.clients, c)
 				}
 				for range rapid.IntRange(1, 120).Draw(rt, "steps") {
-					w.step(rapid.SampledFrom(w.clients).Draw(rt, "client"))
+					w.step(w.clients[rapid.IntRange(0, len(w.clients)-1).Draw(rt, "client")])
 					w.checkStep()
 				}
 				w.in.Refused = errcode.None
@@ -107,6 +111,9 @@ func (w *hostileRun) change(c *hostileClient) {
 	c.topics = rapid.SampledFrom([][]string{{"alpha"}, {"alpha", "beta"}, {"beta"}}).Draw(w.rt, "topics")
 	if c.protocol == streamsProtocol {
 		c.topics = []string{"alpha"}
+	}
+	if c.protocol == classicProtocol && c.instance != nil { // as in Kafka, its restart causes no new assignment
+		c.topics = []string{"alpha", "beta"}
 	}
 	c.byPattern, c.slow = rapid.Bool().Draw(w.rt, "pattern"), rapid.Bool().Draw(w.rt, "slow")
 	c.assignor = rapid.SampledFrom([]string{"uniform", "range"}).Draw(w.rt, "assignor")

@@ -110,8 +110,12 @@ func (c *hostileClient) classicRequest(rejoin bool) kmsg.Request {
 	if c.next = nil; rejoin {
 		q := join("g", c.id)
 		q.InstanceID, q.SessionTimeoutMillis, q.RebalanceTimeoutMillis = c.instance, c.timeoutMs, c.timeoutMs
-		q.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: c.assignor, Metadata: subscription(c.topics...)},
-			{Name: "common", Metadata: subscription(c.topics...)}}
+		// The client changes only its preference, because a new coordinator knows only the selected protocol.
+		q.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription(c.topics...)},
+			{Name: "uniform", Metadata: subscription(c.topics...)}}
+		if c.assignor != "range" {
+			slices.Reverse(q.Protocols)
+		}
 		c.owned, c.assigned = nil, nil
 		return q
 	}
@@ -152,7 +156,10 @@ func (c *hostileClient) handle(response kmsg.Response) {
 	case *kmsg.JoinGroupResponse:
 		c.joined(r)
 	case *kmsg.SyncGroupResponse:
-		if c.succeeded(r.ErrorCode) {
+		// As in Kafka, a migration between a join and its sync can change the protocol that the group expects.
+		if errcode.Code(r.ErrorCode) == inconsistentGroupProtocol {
+			c.timeOut()
+		} else if c.succeeded(r.ErrorCode) {
 			c.synced(r)
 		}
 	case *kmsg.HeartbeatResponse:

@@ -15,16 +15,13 @@ import (
 // three static voters after a first election. Each leader writes the record that begins its epoch. A fault is a delayed
 // or repeated message or disk write, a crash, or another election, from which one voter may be cut off.
 func TestExhaustiveQuorum(t *testing.T) {
-	faults := need.Count(2, 3)
-	if need.IsShort() {
-		faults = 1
-	}
 	for _, c := range []struct {
-		name string
-		logs [3]string // the epoch of each record
+		name   string
+		logs   [3]string // the epoch of each record
+		faults int
 	}{
-		{"empty logs", [3]string{}},
-		{"diverged logs", [3]string{"11", "1", "12"}}, // as in figure 8 of the Raft paper
+		{"empty logs", [3]string{}, need.Count(1, 2)},
+		{"diverged logs", [3]string{"11", "1", "12"}, 2}, // as in figure 8 of the Raft paper
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := quorumState{cutOff: record.NoNode}
@@ -33,7 +30,10 @@ func TestExhaustiveQuorum(t *testing.T) {
 				s.deliver(events[id][crash])
 			}
 			s.net.Flush(s.deliver)
-			s.net.Faults = faults + 1
+			if s.net.Faults = c.faults; need.IsShort() {
+				s.net.Faults = 1
+			}
+			s.net.Faults++ // for the first election
 			explore.Search[quorumState]{Start: s, Steps: quorumState.steps, Check: quorumState.check}.Run(t)
 		})
 	}

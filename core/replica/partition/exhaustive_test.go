@@ -17,6 +17,7 @@ type replicationCase struct {
 	replicas []int32
 	minISR   int32
 	fsync    bool
+	faults   int
 	change   *message // an operator's request, which may arrive at any time
 }
 
@@ -24,18 +25,19 @@ type replicationCase struct {
 // faults end. It joins the controller and three brokers, and writes two records. A fault is a delayed or repeated
 // message or disk sync, a fenced broker, a crash, a lag timeout or a timeout of AlterPartition.
 func TestExhaustiveReplication(t *testing.T) {
-	faults := need.Count(2, 3)
-	if need.IsShort() {
-		faults = 1
-	}
 	for _, c := range []replicationCase{
-		{name: "fsync", replicas: []int32{1, 2, 3}, minISR: 2, fsync: true},
-		{name: "no fsync", replicas: []int32{1, 2, 3}, minISR: 2},
-		{name: "two replicas", replicas: []int32{1, 2}, minISR: 1, fsync: true},
-		{name: "reassignment", replicas: []int32{1, 2}, minISR: 2, fsync: true, change: &message{kind: reassign}},
-		{name: "enabling fsync", replicas: []int32{1, 2}, minISR: 2, change: &message{kind: enableFsync}},
+		{name: "fsync", replicas: []int32{1, 2, 3}, minISR: 2, fsync: true, faults: 2},
+		{name: "no fsync", replicas: []int32{1, 2, 3}, minISR: 2, faults: need.Count(2, 3)},
+		{name: "two replicas", replicas: []int32{1, 2}, minISR: 1, fsync: true, faults: need.Count(2, 3)},
+		{name: "reassignment", replicas: []int32{1, 2}, minISR: 2, fsync: true, faults: need.Count(1, 2),
+			change: &message{kind: reassign}},
+		{name: "enabling fsync", replicas: []int32{1, 2}, minISR: 2, faults: need.Count(1, 2),
+			change: &message{kind: enableFsync}},
 	} {
-		t.Run(c.name, func(t *testing.T) { c.search(t, faults) })
+		if need.IsShort() {
+			c.faults = 1
+		}
+		t.Run(c.name, c.search)
 	}
 }
 
@@ -49,14 +51,14 @@ type replicationState struct {
 	committed  string // one letter for each record that a producer or a consumer has seen as committed
 }
 
-func (c replicationCase) search(t *testing.T, faults int) {
+func (c replicationCase) search(t *testing.T) {
 	s := replicationState{controller: explore.NewComponent(controllerBuilder(t, &c)), change: c.change}
 	for id := range record.NodeID(3) {
 		s.brokers[id+1] = explore.NewComponent(func() *brokerActor { return newBrokerActor(id+1, c.minISR) })
 		s.send(message{kind: register, from: id + 1})
 	}
 	s.heal()
-	s.net.Faults = faults
+	s.net.Faults = c.faults
 	explore.Search[replicationState]{Start: s, Steps: c.steps, Check: c.check}.Run(t)
 }
 

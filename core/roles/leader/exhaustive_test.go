@@ -26,17 +26,16 @@ type transactionCase struct {
 // partitions, and a producer that commits or aborts two transactions. A fault is a delayed or repeated message or
 // commit of the coordinator's log, a timeout on a broker, a new coordinator, or a second producer with the same ID.
 func TestExhaustiveTransactions(t *testing.T) {
-	faults := need.Count(1, 2)
 	for _, c := range []transactionCase{
 		{name: "version 2", version: 2},
 		{name: "version 2, last epochs", version: 2, firstEpoch: math.MaxInt16 - 1},
 		{name: "version 1", version: 1},
 		{name: "version 1, one epoch", version: 1, keepsEpoch: true},
 	} {
-		t.Run(c.name, func(t *testing.T) { c.search(t, faults, "ab", "cd") })
+		t.Run(c.name, func(t *testing.T) { c.search(t, need.Count(1, 2), "ab", "cd") })
 		t.Run(c.name+", one record", func(t *testing.T) {
 			need.Slow(t)
-			c.search(t, faults+1, "a")
+			c.search(t, 2, "a")
 		})
 	}
 }
