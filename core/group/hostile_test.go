@@ -31,7 +31,8 @@ func TestHostileClients(t *testing.T) {
 				need.Slow(t)
 			}
 			rapid.Check(t, func(rt *rapid.T) {
-				w := &hostileRun{shareFixture: newShareFixture(t), rt: rt, repeated: map[string]bool{}}
+				w := &hostileRun{shareFixture: newShareFixture(t), rt: rt, repeated: map[string]bool{},
+					mixed: len(protocols) > 1}
 				w.t, w.in.Config = fatal{t}, node
 				for i := range rapid.IntRange(1, 4).Draw(rt, "clients") {
 					c := &hostileClient{b: w.broker, name: fmt.Sprint("c", i),
@@ -58,6 +59,7 @@ type hostileRun struct {
 	*shareFixture
 	rt       *rapid.T
 	clients  []*hostileClient
+	mixed    bool            // the clients may use different protocols
 	repeated map[string]bool // the clients of which a request has arrived late
 }
 
@@ -94,6 +96,11 @@ func (w *hostileRun) step(c *hostileClient) {
 		w.commits, w.calls = nil, nil
 		w.in.Epoch++
 		w.failover()
+		for _, c := range w.clients {
+			if c.protocol == classicProtocol && len(c.owned) == 0 { // the new coordinator cannot know of a skipped sync
+				c.timeOut()
+			}
+		}
 	case "reject writes":
 		w.in.Refused = rapid.SampledFrom([]errcode.Code{0, 0, errcode.NotEnoughReplicas}).Draw(w.rt, "error")
 	case "add a partition":
@@ -119,6 +126,7 @@ func (w *hostileRun) change(c *hostileClient) {
 	c.assignor = rapid.SampledFrom([]string{"uniform", "range"}).Draw(w.rt, "assignor")
 	c.timeoutMs = rapid.SampledFrom([]int32{10_000, 30_000}).Draw(w.rt, "timeout")
 	c.rack = rapid.SampledFrom([]string{"a", "b"}).Draw(w.rt, "rack")
+	c.skipsSync = !w.mixed && rapid.Bool().Draw(w.rt, "skips a sync") // a migration also forgets a skipped sync
 	c.complete = false
 }
 

@@ -28,6 +28,7 @@ type clientSettings struct {
 	timeoutMs int32
 	rack      string
 	slow      bool // the client does not revoke partitions
+	skipsSync bool // after its next join, a classic client sends only heartbeats until it gets an error
 }
 
 // hostileClient is a member of the group "g" in any protocol. It follows the protocol, and TestHostileClients disturbs
@@ -238,7 +239,9 @@ func (c *hostileClient) joined(r *kmsg.JoinGroupResponse) {
 	if r.LeaderID == r.MemberID && !r.SkipAssignment {
 		q.GroupAssignment = assign(r.Members)
 	}
-	c.epoch, c.next = r.Generation, q
+	if c.epoch, c.next = r.Generation, q; c.skipsSync {
+		c.next, c.skipsSync = nil, false
+	}
 }
 
 func (c *hostileClient) synced(r *kmsg.SyncGroupResponse) {

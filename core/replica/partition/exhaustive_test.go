@@ -17,6 +17,7 @@ type replicationCase struct {
 	replicas []int32
 	minISR   int32
 	fsync    bool
+	fenced   record.NodeID // a broker that starts fenced, or 0
 	faults   int
 	change   *message // an operator's request, which may arrive at any time
 }
@@ -28,6 +29,7 @@ func TestExhaustiveReplication(t *testing.T) {
 	for _, c := range []replicationCase{
 		{name: "fsync", replicas: []int32{1, 2, 3}, minISR: 2, fsync: true, faults: 2},
 		{name: "no fsync", replicas: []int32{1, 2, 3}, minISR: 2, faults: need.Count(2, 3)},
+		{name: "one broker fenced", replicas: []int32{1, 2, 3}, minISR: 2, fsync: true, fenced: 3, faults: 2},
 		{name: "two replicas", replicas: []int32{1, 2}, minISR: 1, fsync: true, faults: need.Count(2, 3)},
 		{name: "reassignment", replicas: []int32{1, 2}, minISR: 2, fsync: true, faults: need.Count(1, 2),
 			change: &message{kind: reassign}},
@@ -57,7 +59,9 @@ func (c replicationCase) search(t *testing.T) {
 		s.brokers[id+1] = explore.NewComponent(func() *brokerActor { return newBrokerActor(id+1, c.minISR) })
 		s.send(message{kind: register, from: id + 1})
 	}
-	s.heal()
+	if s.heal(); c.fenced != 0 {
+		s.send(message{kind: fence, from: c.fenced})
+	}
 	s.net.Faults = c.faults
 	explore.Search[replicationState]{Start: s, Steps: c.steps, Check: c.check}.Run(t)
 }
