@@ -221,10 +221,16 @@ func (w *hostileRun) requireOwners() {
 	for range 40 {
 		w.round(3_000)
 	}
-	owners := map[partitionID]int{}
+	owners, instances := map[partitionID]int{}, map[string]bool{}
 	for _, c := range w.clients {
 		if c.stopped {
 			continue
+		}
+		if c.instance != nil && c.protocol != shareProtocol {
+			if instances[*c.instance] {
+				w.rt.Fatalf("two running clients have the instance ID %s", *c.instance)
+			}
+			instances[*c.instance] = true
 		}
 		subscribed := []record.UUID{topicID(c.topics[0]), topicID(c.topics[len(c.topics)-1])}
 		for _, p := range allPartitions(w.in.Image, slices.Compact(subscribed)) {

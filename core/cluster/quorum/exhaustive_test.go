@@ -21,7 +21,7 @@ func TestExhaustiveQuorum(t *testing.T) {
 		faults int
 	}{
 		{"empty logs", [3]string{}, need.Count(1, 2)},
-		{"diverged logs", [3]string{"11", "1", "12"}, 2}, // as in figure 8 of the Raft paper
+		{"diverged logs", [3]string{"111", "1", "12"}, 2}, // as in figure 8 of the Raft paper
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := quorumState{cutOff: record.NoNode}
@@ -67,10 +67,16 @@ func (s quorumState) steps(step explore.Step[quorumState]) {
 func (s *quorumState) elect(candidate, cutOff record.NodeID) {
 	s.net.Faults--
 	s.cutOff = cutOff
+	behind := false
 	for id := range record.NodeID(3) {
 		if id != cutOff && id != candidate {
 			s.deliver(events[id][silentTimeout])
+			behind = behind || s.voters[candidate].Actor.q.Epoch() < s.voters[id].Actor.q.Epoch()
 		}
+	}
+	if behind { // its first attempt only tells the candidate the current epoch
+		s.deliver(events[candidate][timeout])
+		s.net.Flush(s.deliver)
 	}
 	s.deliver(events[candidate][timeout])
 }
@@ -81,6 +87,8 @@ func (s *quorumState) deliver(m *message) {
 	for _, m := range sent {
 		if m.from == m.to || m.from != s.cutOff && m.to != s.cutOff {
 			s.net.Send(m)
+		} else if m.request != nil {
+			s.net.Send(explore.Intern(message{from: m.to, to: m.from, id: m.id}))
 		}
 	}
 	v := s.voters[m.to].Actor

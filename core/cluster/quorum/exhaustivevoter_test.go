@@ -25,7 +25,8 @@ const (
 	synced        // the log is on the disk
 )
 
-// message is an event of one node, a request, or the response to the request with the same ID.
+// message is an event of one node, a request, or the response to the request with the same ID. A request that
+// has failed has a nil response.
 type message struct {
 	from, to record.NodeID
 	event    event
@@ -47,7 +48,7 @@ func (m *message) String() string {
 	switch {
 	case m.request != nil:
 		return fmt.Sprintf("%d to %d: %T", m.from, m.to, m.request)
-	case m.response != nil:
+	case m.event == noEvent:
 		return fmt.Sprintf("%d to %d: %T", m.from, m.to, m.response)
 	case m.event == stored:
 		return fmt.Sprint(m.to, " has stored its state")
