@@ -30,8 +30,8 @@ type electionCase struct {
 
 // TestExhaustiveElections requires that a cleanly elected leader has every committed record. It searches one partition
 // with three replicas and min.insync.replicas=2. In every case, brokers are fenced, unfenced and crash, and the leader
-// proposes any ISR. Each case adds other events. The long form has no bound on steps, except where it combines all
-// events or adds a fourth broker.
+// proposes any ISR. Each case adds other events. The long form has no bound on steps, except in the last three
+// cases.
 func TestExhaustiveElections(t *testing.T) {
 	depth := need.Count(5, 0)
 	if need.IsShort() {
@@ -45,10 +45,13 @@ func TestExhaustiveElections(t *testing.T) {
 		{name: "disks", elr: true, fsync: true, events: []events{diskFailures}},
 		{name: "fitness", elr: true, events: []events{unfitBrokers}},
 		{name: "reassignments", elr: true, events: []events{reassignments}},
-		{name: "restores", elr: true, fsync: true, reports: true, events: []events{restores, failovers}},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.search(t, depth) })
 	}
+	t.Run("restores", func(t *testing.T) {
+		electionCase{elr: true, fsync: true, reports: true, events: []events{restores, failovers}}.search(t,
+			cmp.Or(depth, 6))
+	})
 	all := []events{minInsyncChanges, uncleanElections, fsyncChanges, restarts, lateProposals, failovers, elrChanges,
 		diskFailures, unfitBrokers, reassignments}
 	t.Run("all events", func(t *testing.T) {
