@@ -119,8 +119,8 @@ func (w *randomRun) step() {
 		b.commit()
 	case "marker":
 		if len(b.calls) > 0 {
-			w.reply(rapid.SampledFrom([]errcode.Code{none, none, errcode.NotLeaderOrFollower, errcode.UnknownServerError,
-				errcode.InvalidProducerEpoch}).Draw(w.t, "answer"))
+			w.reply(rapid.SampledFrom([]errcode.Code{none, none, errcode.NotLeaderOrFollower,
+				errcode.UnknownServerError, errcode.InvalidProducerEpoch}).Draw(w.t, "answer"))
 		}
 	case "pass":
 		b.advance(int64(rapid.IntRange(1, 300).Draw(w.t, "ms")))

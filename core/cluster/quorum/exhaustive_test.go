@@ -57,7 +57,7 @@ func (s quorumState) steps(step explore.Step[quorumState]) {
 		step(func(s *state) { s.net.Faults--; s.deliver(events[id][crash]) }, "crash and restart", id)
 		for cutOff := record.NoNode; cutOff < 3; cutOff++ {
 			if cutOff != id {
-				step(func(s *state) { s.elect(id, cutOff) }, "election timeout on", id, "with this node cut off:", cutOff)
+				step(func(s *state) { s.elect(id, cutOff) }, "election timeout on", id, "; cut off:", cutOff)
 			}
 		}
 	}

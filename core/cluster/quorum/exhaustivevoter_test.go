@@ -56,7 +56,8 @@ func (m *message) String() string {
 	return fmt.Sprint(m.to, " has synced its log")
 }
 
-// voterActor connects a Quorum to messages and a disk, as core/cluster/metadata does. Its clock moves only in a timeout.
+// voterActor connects a Quorum to messages and a disk, as core/cluster/metadata does. Only a timeout moves its
+// clock.
 type voterActor struct {
 	self record.NodeID
 	q    *Quorum

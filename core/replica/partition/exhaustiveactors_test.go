@@ -405,7 +405,8 @@ func (b *brokerActor) onFetched(m *message) {
 		return
 	}
 	for _, e := range m.entries {
-		if _, err := b.Accept(&record.Batch{BaseOffset: m.offset, LeaderEpoch: e.epoch, Count: 1, Size: 1}, 0); err != nil {
+		batch := record.Batch{BaseOffset: m.offset, LeaderEpoch: e.epoch, Count: 1, Size: 1}
+		if _, err := b.Accept(&batch, 0); err != nil {
 			panic(err)
 		}
 		b.write(e)
