@@ -149,6 +149,8 @@ func (c *checker) whyNotImport(path string) string {
 		return ""
 	case c.test && c.pkg == "core/group" && path == "core/share/sharecoordinator":
 		return "" // the tests of share groups use the real share coordinator
+	case c.test && c.pkg == "core/replica/partition" && path == "core/controller":
+		return "" // the exhaustive search of replication uses the real controller
 	case !c.test && (path == formatTests || path == exampleTests):
 		return "only tests import a test library"
 	case !layersAllow(c.pkg, path):

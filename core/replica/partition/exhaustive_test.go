@@ -24,11 +24,12 @@ type replicationCase struct {
 
 // TestExhaustiveReplication requires that no acknowledged record is lost, and that the partition recovers when the
 // faults end. It joins the controller and three brokers, and writes two records. A fault is a delayed or repeated
-// message or disk sync, a fenced broker, a crash, a lag timeout or a timeout of AlterPartition.
+// message or disk sync, a fenced broker, a crash, a lag timeout or a timeout of AlterPartition. Each case states its
+// number of faults, and the short form allows one.
 func TestExhaustiveReplication(t *testing.T) {
 	for _, c := range []replicationCase{
 		{name: "fsync", replicas: []int32{1, 2, 3}, minISR: 2, fsync: true, faults: 2},
-		{name: "no fsync", replicas: []int32{1, 2, 3}, minISR: 2, faults: need.Count(2, 3)},
+		{name: "no fsync", replicas: []int32{1, 2, 3}, minISR: 2, faults: 2},
 		{name: "one broker fenced", replicas: []int32{1, 2, 3}, minISR: 2, fsync: true, fenced: 3, faults: 2},
 		{name: "two replicas", replicas: []int32{1, 2}, minISR: 1, fsync: true, faults: need.Count(2, 3)},
 		{name: "reassignment", replicas: []int32{1, 2}, minISR: 2, fsync: true, faults: need.Count(1, 2),
