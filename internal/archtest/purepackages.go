@@ -43,7 +43,7 @@ var purePackages = []pureGroup{
 	{"internal/services/iceberg/writer internal/services/iceberg/kafkalog", "context encoding/json io path"},
 	// Reflection checks responses and metadata of any type.
 	{"sim/drill sim/oracle/model sim/oracle/tierrules sim/oracle/imagesum",
-		"io path reflect maps encoding/json"},
+		"io path reflect maps encoding/hex encoding/json encoding/json/v2"},
 	{"sim", "io path context"},
 }
 

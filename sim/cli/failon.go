@@ -20,7 +20,8 @@ const onAny, onGuarantee failOn = "any", "guarantee"
 
 func (f *failOn) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar((*string)(f), "fail-on", string(onAny), "which findings fail a run: any, or guarantee, "+
-		"with which the finding of an internal rule is a warning, and the run continues")
+		"with which the finding of an internal rule is a warning, and the run continues; a sweep still fails if one "+
+		"rule warns in at least 3 seeds and 0.5% of all")
 }
 
 func (f failOn) check() error {

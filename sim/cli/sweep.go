@@ -33,6 +33,7 @@ type sums struct {
 	warned        int // seeds that passed with a warning
 	anomalous     int // seeds with a known anomaly
 	failures      []failure
+	rules         ruleWarnings
 	seeds, failed int
 	twice         int
 	events        int64
@@ -60,6 +61,7 @@ func sweep(ctx context.Context, out, errOut io.Writer, f *flags, p plan) error {
 		s.coverage(&summary)
 	}
 	summarize(&summary, f, s.failures)
+	s.rules.print(&summary, f, s.seeds)
 	s.printClasses(&summary)
 	s.briefCoverage(&summary)
 	s.report(&summary, time.Since(start))
@@ -73,7 +75,8 @@ func sweep(ctx context.Context, out, errOut io.Writer, f *flags, p plan) error {
 
 func newSums(out, errOut io.Writer) *sums {
 	s := &sums{progress: seedrange.NewProgress(out, errOut), faults: make([]int64, len(scenario.FaultNames())),
-		marks: make([]int, len(mark.Names)), allowed: map[linearizability.Anomaly]int{}, combinations: combinations{}}
+		marks: make([]int, len(mark.Names)), allowed: map[linearizability.Anomaly]int{}, combinations: combinations{},
+		rules: ruleWarnings{}}
 	for range s.faults {
 		s.pairs = append(s.pairs, make([]int64, len(s.faults)))
 	}
@@ -121,8 +124,13 @@ func runSeeds(ctx context.Context, out, errOut io.Writer, f *flags, p plan) *sum
 
 // verdict is what a sweep ends with.
 func (s *sums) verdict() error {
+	repeated := s.rules.verdict(s.seeds)
 	if s.failed > 0 {
-		return errors.Join(Failure{s.worst, fmt.Sprintf("%d of %d seeds failed", s.failed, s.seeds)}, s.incomplete)
+		return errors.Join(Failure{max(s.worst, repeated.Outcome), fmt.Sprintf("%d of %d seeds failed", s.failed,
+			s.seeds)}, s.incomplete)
+	}
+	if repeated.Outcome != sim.OK {
+		return errors.Join(repeated, s.incomplete)
 	}
 	return s.incomplete
 }
@@ -158,6 +166,7 @@ func (s *sums) add(j *job, f *flags) {
 		}
 	}
 	j.warned.print(s.progress, seed)
+	s.rules.add(seed, j.warned)
 	if r.Outcome == sim.OK {
 		s.warned += min(len(j.warned), 1)
 		return

@@ -14,6 +14,6 @@ func (n *Node) stepCoordinatorModels(ev *contract.Event) {
 	err := p.model.StepCoordinators(model.CoordinatorStep{Event: ev, Effects: &p.Fx, Core: p.Core.currentCore.Core,
 		Shares: w.Shares, Causes: p.did.Causes})
 	if err != nil {
-		w.failModel(Correctness, n.Name+": "+err.Error())
+		n.failStep(err)
 	}
 }

@@ -104,7 +104,28 @@ func (c *serverConn) modelResponse(frame []byte) {
 		x.Controller.ElapsedMs, x.Controller.Run = int64((n.W.Now-c.arrivedAt)/Millisecond), n.W
 	}
 	if err := x.Check(frame); err != nil && (x.Describes() || !n.W.Cfg.DescriptionsOnly) {
-		n.W.Fail(Correctness, "model", n.Name+" responded to "+c.ch.Name+": "+err.Error())
+		c.failResponse(err)
+	}
+}
+
+// failResponse reports that a response differs from the model.
+func (c *serverConn) failResponse(err error) {
+	c.n.W.failDifference(c.ch.From == nil && model.Misleads(err), c.n.Name+" responded to "+c.ch.Name+": "+err.Error())
+}
+
+// failStep reports that a step of a coordinator differs from the model.
+func (n *Node) failStep(err error) {
+	if !n.W.Cfg.DescriptionsOnly {
+		n.W.failDifference(model.Misleads(err), n.Name+": "+err.Error())
+	}
+}
+
+// failDifference reports a difference from the model. It violates a guarantee if it misleads a client.
+func (w *World) failDifference(misleads bool, found string) {
+	if misleads {
+		w.Fail(Correctness, "response", found)
+	} else {
+		w.Fail(Correctness, "model", found)
 	}
 }
 

@@ -86,7 +86,7 @@ func (m *groupModel) step(n *Node, ev *contract.Event) {
 		return
 	}
 	if err := p.model.StepGroups(in); err != nil {
-		n.W.failModel(Correctness, n.Name+": "+err.Error())
+		n.failStep(err)
 	}
 }
 

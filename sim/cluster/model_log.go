@@ -124,8 +124,8 @@ func (m *logModel) respond(c *serverConn, frame []byte) {
 	if i < 0 {
 		return
 	}
-	if err := h.requests[i].Check(frame, h.p.did.Event == &timeout); err != nil {
-		c.n.W.failModel(Correctness, c.n.Name+" responded to "+c.ch.Name+": "+err.Error())
+	if err := h.requests[i].Check(frame, h.p.did.Event == &timeout); err != nil && !c.n.W.Cfg.DescriptionsOnly {
+		c.failResponse(err)
 	}
 	h.requests[i].Release()
 	h.requests = slices.Delete(h.requests, i, i+1)

@@ -26,13 +26,14 @@ var classes = map[Class][]string{
 		P1 P2 P3 T1 T2 T3 T4 T5 T7 G6 W1 Q1 Q3 Q4 Q5 V3 authorization registry delivery position gap reads
 		H1 H2 H3 H4 H6 H7 H8 O1 O2 O3 O5 O8 B1 B2 B3 I1 I2 I4 I5 I6 I7 X1 X2 X3 X4 X5 X6 X7 U1 U2
 		inconsistent-offsets duplicate lost-write unseen G1a phantom poll-skip nonmonotonic-poll nonmonotonic-send
-		nonlinearizable wipe`),
+		nonlinearizable wipe
+		response protocol reply refused churn create start prepare timestamps metadata paused send share-limits U3`),
 	Internal: append(strings.Fields(`
 		precondition model determinism D1 D2 L3 L4 L5 L6 L8 L9 L10 L11 deadline no-cause waste half-dead demotion
-		actions healing R6 R10 R12 P4 M6 T6 T8 W3 Q2 Q7 Q9 V2 V4 H5 share-limits O4 O6 O7 O9 O10 I3 U3
-		buffer calls checkpoint churn cleaner clock copies create deposed directory evidence fields frames full identity
-		image indexed joins leftover metadata mirror origin paused prefetch prepare protocol ready recovered refused
-		repair reply resign restored send session space start stray throttle timeout timestamps work`), "passed over"),
+		actions healing R6 R10 R12 P4 M6 T6 T8 W3 Q2 Q7 Q9 V2 V4 H5 O4 O6 O7 O9 O10 I3
+		buffer calls checkpoint cleaner clock copies deposed directory evidence fields frames full identity
+		image indexed joins leftover mirror origin prefetch ready recovered
+		repair resign restored session space stray throttle timeout work`), "passed over"),
 	Simulator: strings.Fields(`simulator-panic undecided bared edit life page tidied`),
 }
 

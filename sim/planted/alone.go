@@ -48,6 +48,9 @@ func (r runner) sweepSilenced(ctx context.Context, v *verdict, f *flags) (*silen
 	needed := min(v.caught.seed, seedsOf[v.bug.class]) // a recorded seed can have any number
 	seeds := max(needed+1+max(minExtraSeeds, needed), f.seeds)
 	args := append([]string{"silenced", v.bug.profile, strconv.Itoa(seeds), strconv.Itoa(f.jobs)}, v.bug.oracles...)
+	if v.bug.allowed("model") { // the same checker reports both
+		args = append(args, "response")
+	}
 	cmd := r.command(ctx, []*verdict{v}, args...)
 	var output bytes.Buffer
 	cmd.Stderr = &output

@@ -100,7 +100,7 @@ func (r runner) firstFailure(ctx context.Context, active []*verdict, first, last
 // detectedBy reports whether a finding of an oracle counts for a bug. The reference model always counts, because it
 // often fails before the oracles that the bug names.
 func (b *bug) detectedBy(oracle string) bool {
-	return b.allowed(oracle) || oracle == "model" && b.class != harmless
+	return b.allowed(oracle) || (oracle == "model" || oracle == "response") && b.class != harmless
 }
 
 var failedSeed = regexp.MustCompile(`^FAILED seed (\d+): [a-z-]+: oracle (.+?): (.*)$`)

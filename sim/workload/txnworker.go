@@ -276,7 +276,7 @@ func (a *txnWorker) done(d *proto.Completion) {
 			a.onFenced()
 			return
 		}
-		a.program.fail("T6", "a transaction failed with an unexpected error: %v", d.Err)
+		a.program.fail("response", "a transaction failed with an unexpected error: %v", d.Err)
 		return
 	}
 	switch {

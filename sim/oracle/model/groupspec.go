@@ -166,6 +166,15 @@ func (s *GroupState) require(holds bool, group, format string, args ...any) bool
 	return holds
 }
 
+// promise is like require, for a rule whose violation gives a member a wrong assignment or offset. It takes precedence.
+func (s *GroupState) promise(holds bool, group, format string, args ...any) {
+	if !holds && !Misleads(s.err) {
+		s.err = nil
+		s.require(false, group, format, args...)
+		s.err = misleadingError{s.err}
+	}
+}
+
 // lazyFormat formats a message only if a rule is violated.
 type lazyFormat struct{ message kmsg.Request }
 

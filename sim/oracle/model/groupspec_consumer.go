@@ -270,7 +270,7 @@ func (r *groupRequest) checkTarget(a *modernGroup) {
 			owner := firstWhere(subscribers, func(m *modernMember) bool { return slices.Contains(m.target, p) })
 			least := slices.MinFunc(subscribers, func(x, y *modernMember) int { return count(x) - count(y) })
 			if subscribed++; owner == nil || count(owner) > count(least)+1 {
-				c.require(false, r.id, "the target of epoch %d gives %s-%d to no subscriber, or to one with two "+
+				c.promise(false, r.id, "the target of epoch %d gives %s-%d to no subscriber, or to one with two "+
 					"partitions more than %s: %s", a.epoch, t.Name, i, least.id, a.describeTargets())
 			}
 		}
@@ -278,7 +278,7 @@ func (r *groupRequest) checkTarget(a *modernGroup) {
 	for _, m := range a.members {
 		targets += len(m.target)
 	}
-	c.require(targets == subscribed, r.id, "the target of epoch %d has %d partitions, but the members subscribe to %d",
+	c.promise(targets == subscribed, r.id, "the target of epoch %d has %d partitions, but the members subscribe to %d",
 		a.epoch, targets, subscribed)
 }
 

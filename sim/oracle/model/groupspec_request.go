@@ -225,7 +225,7 @@ func (r *groupRequest) outcome(actual kmsg.Response) (code errcode.Code, replace
 		s.require(len(allowed) > 0, r.id, "the response to %s came before its result was known", lazyFormat{r.request})
 		return append(allowed, errcode.None)[0], true
 	}
-	s.require(r.needs <= r.c.Committed || r.c.ended || len(reported) > 0, r.id, "the response to %s needs the log up "+
+	s.promise(r.needs <= r.c.Committed || r.c.ended || len(reported) > 0, r.id, "the response to %s needs the log up "+
 		"to offset %d, but only %d is committed", lazyFormat{r.request}, r.needs, r.c.Committed)
 	return r.code, false
 }

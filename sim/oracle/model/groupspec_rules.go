@@ -149,7 +149,7 @@ func (c *groupCoordinator) checkOffsetRecord(g *storedGroup, r *record.Record) {
 	if r.Value == nil {
 		c.Reach(mark.OffsetRemoved)
 		for _, o := range g.offsets {
-			c.require(o.groupPartition != groupPartition{key.Topic, key.Partition} || slices.Contains(c.deletes, o) ||
+			c.promise(o.groupPartition != groupPartition{key.Topic, key.Partition} || slices.Contains(c.deletes, o) ||
 				c.trusted && o.origin() == mirror.Copied ||
 				slices.Contains(c.expired, o) || c.removable(g, o), g.id, "the offset of %s-%d was removed at time %d "+
 				"without a request, although it has not expired: %+v", o.of, o.number, c.step.Wall, o.OffsetCommitValue)
@@ -159,7 +159,7 @@ func (c *groupCoordinator) checkOffsetRecord(g *storedGroup, r *record.Record) {
 	} else if !c.trusted {
 		var value kmsg.OffsetCommitValue
 		_ = value.ReadFrom(r.Value)
-		c.require(c.inherits(g, groupPartition{key.Topic, key.Partition}, &value), g.id,
+		c.promise(c.inherits(g, groupPartition{key.Topic, key.Partition}, &value), g.id,
 			"the coordinator wrote an offset of %s-%d that matches no acceptable commit: %+v",
 			key.Topic, key.Partition, value)
 	}
@@ -211,7 +211,7 @@ func (c *groupCoordinator) checkMembers(g, was *storedGroup, before []modernMemb
 			if m.epoch > 0 && (slices.Contains(old.assigned, p) || slices.Contains(m.revoking, p)) {
 				since = old.since[p]
 			}
-			c.require(a.kind == shareType || !a.heldByOther(m.id, p), g.id, "member %s and another one both hold %q",
+			c.promise(a.kind == shareType || !a.heldByOther(m.id, p), g.id, "member %s and another one both hold %q",
 				m.id, p)
 			c.require(a.kind == shareType || old.id == "" || m.epoch == 0 || m.since[p] == since, g.id,
 				"member %s has held %q since epoch %d, but the record has %d", m.id, p, since, m.since[p])
@@ -324,11 +324,11 @@ func (c *groupCoordinator) finishStep() {
 	}
 	c.apply(-1)
 	for _, g := range c.touched {
-		c.require(len(c.commits) == 0, g.id, "%d accepted offsets were not written", len(c.commits))
+		c.promise(len(c.commits) == 0, g.id, "%d accepted offsets were not written", len(c.commits))
 		c.require(!slices.Contains(c.stores, g), g.id, "generation %d was not stored", g.live.generation)
-		c.require(!slices.Contains(c.deleted, g) || g.kind() == "", g.id, "the group was not deleted")
+		c.promise(!slices.Contains(c.deleted, g) || g.kind() == "", g.id, "the group was not deleted")
 		for _, o := range g.offsets {
-			c.require(!slices.Contains(c.deletes, o), g.id, "the offset of %s-%d was not deleted", o.of, o.number)
+			c.promise(!slices.Contains(c.deletes, o), g.id, "the offset of %s-%d was not deleted", o.of, o.number)
 		}
 		for _, m := range g.members() {
 			c.require(!slices.Contains(c.leaving, m), g.id, "member %s was not removed", m.id)

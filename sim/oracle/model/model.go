@@ -206,7 +206,7 @@ func (x *Exchange) Check(frame []byte) error {
 func (x *Exchange) checkAt(img *image.Image, body []byte) error {
 	v := &view{Exchange: x, image: img, actual: x.request.ResponseKind(), allowed: map[string][]any{}}
 	if err := v.actual.ReadFrom(body); err != nil {
-		return fmt.Errorf("the response cannot be decoded: %w", err)
+		return misleadingError{fmt.Errorf("the response cannot be decoded: %w", err)}
 	}
 	if x.broker.Groups.step.Withdrawn && hasError(reflect.ValueOf(v.actual).Elem(), errcode.NotCoordinator) {
 		return nil // a withdrawn broker coordinates nothing

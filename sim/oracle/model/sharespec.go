@@ -2,6 +2,7 @@ package model
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"reflect"
@@ -192,6 +193,9 @@ func (t *shareTurn) check(body kmsg.Response) error {
 }
 
 func (t *shareTurn) fail(err error) error {
+	if key := kmsg.Key(t.request().Key()); key != kmsg.ShareFetch && key != kmsg.ShareAcknowledge {
+		err = errors.New(err.Error()) // only brokers send the other requests, so no client is misled
+	}
 	return fmt.Errorf("%s v%d: %w; the request was %s, %d ms ago; %s", kmsg.NameForKey(t.request().Key()), t.version(),
 		err, format(t.request()), t.broker.Groups.step.Now-t.arrivedMs(), strings.Join(slices.Compact(t.notes), "; "))
 }

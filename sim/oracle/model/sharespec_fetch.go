@@ -355,6 +355,7 @@ func (v *view) withRecords(want *kmsg.ShareFetchResponse) kmsg.Response {
 		}
 	}
 	if v.violation != nil {
+		v.violation = misleadingError{v.violation}
 		return nil
 	}
 	return want

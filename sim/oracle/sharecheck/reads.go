@@ -125,7 +125,7 @@ func (c *Checker) CheckLag(group string, index int32, start, lag int64) {
 		return v.start == start && lag >= 0 &&
 			(lag == 0 || end == p.source.end() || end < p.source.end() && p.source.records[end].batchStart == end)
 	}) == nil {
-		c.fail("H5", p, "start offset %d with lag %d matches no committed state; the log ends at %d", start, lag,
-			p.source.end())
+		c.fail("response", p, "start offset %d with lag %d matches no committed state; the log ends at %d", start,
+			lag, p.source.end())
 	}
 }
