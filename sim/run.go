@@ -27,13 +27,15 @@ type Result struct {
 	Outcome cluster.Outcome
 	Oracle  string // the oracle that failed
 	Found   string // that oracle's message
-	Digest  cluster.Digest
-	Events  int
-	Faults  [scenario.FaultKinds]int
-	Acked   int // records acknowledged
-	Read    int // records read
-	Virtual Time
-	Marks   [mark.Kinds]bool
+	// Position is where the failure is in the flight recordings.
+	Position cluster.Position
+	Digest   cluster.Digest
+	Events   int
+	Faults   [scenario.FaultKinds]int
+	Acked    int // records acknowledged
+	Read     int // records read
+	Virtual  Time
+	Marks    [mark.Kinds]bool
 	// Decisions lists the faults that were injected and the batches that clients sent. Pass it as Config.Edit to repeat
 	// the run.
 	Decisions scenario.Edit
@@ -99,6 +101,7 @@ func Run(cfg cluster.Config) (result Result) {
 		if !cfg.Panic {
 			if r := recover(); r != nil {
 				w.Failure = &cluster.Failure{Outcome: cluster.Crash, Oracle: blame.Oracle(r), Found: fmt.Sprint(r)}
+				w.Failure.Position = w.positionOfPanic()
 				w.Note("world", "panic "+fmt.Sprint(r))
 				result = w.result()
 			}
@@ -115,7 +118,9 @@ func Run(cfg cluster.Config) (result Result) {
 				"the simulation is stuck: no events are pending, but the run has not finished")
 			break
 		}
+		w.CaptureBefore(e.At)
 		if w.Now = e.At; w.peer != nil {
+			w.peer.CaptureBefore(e.At)
 			w.peer.Now = e.At
 		}
 		if next.Events++; next.Events > maxEvents {
@@ -135,12 +140,13 @@ func (w *run) result() Result {
 	if w.peer != nil {
 		w.closePeer()
 	}
+	w.FinishCapture()
 	r := Result{Seed: w.Opt.Seed, Digest: w.Trace.Digest(), Events: w.Events, Faults: w.Counts, Virtual: w.Now,
 		Marks: w.Marks, Decisions: w.Decisions, Silenced: w.Silenced}
 	r.Acked, r.Read = w.Records.Count()
 	r.Allowed, r.Judged, r.Known = w.Report()
 	if f := w.Failure; f != nil {
-		r.Outcome, r.Oracle, r.Found = f.Outcome, f.Oracle, f.Found
+		r.Outcome, r.Oracle, r.Found, r.Position = f.Outcome, f.Oracle, f.Found, f.Position
 		if oracle.ClassOf(f.Oracle) == oracle.Simulator {
 			r.Outcome = NoVerdict
 		}

@@ -56,6 +56,13 @@ func Pack(dst, piece []byte) []byte {
 	return dst
 }
 
+// PackLive is like Pack, for the last chunk of a node that is still running.
+func PackLive(dst, piece []byte) []byte {
+	packed := Pack(dst, piece)
+	copy(packed[len(dst):], magicLive)
+	return packed
+}
+
 // PackTo is like Pack, but writes to an empty file and buffers only a few blocks. It reads the chunk one block at a
 // time, so the reader can throttle it.
 func PackTo(file io.WriterAt, piece io.Reader) error {

@@ -29,6 +29,8 @@ type replayFlags struct {
 	names        string
 	slow         time.Duration
 	all          bool
+	node         int32
+	event        int
 }
 
 // Replay returns the `odradek replay` command.
@@ -44,7 +46,8 @@ With "why", trace an error or delay that a client saw back to its root cause. SU
 partition, a topic, a group or a node (node-ID). SYMPTOM is one of:
   ` + timeline.SymptomWords + `
 
-With --at and without "why" or --html, stop at that time and read debugger commands.
+With --at and without "why" or --html, stop at that time and read debugger commands. To stop at
+the position that a failed simulation has printed, use --node and --event.
 
 The exit code is 23 if this binary makes a different decision than the recorded node did, or
 cannot read its state snapshot.`,
@@ -52,6 +55,7 @@ cannot read its state snapshot.`,
   odradek replay node-*.odr why
   odradek replay node-*.odr why orders-5 refused --at 02:38:36
   odradek replay node-1.odr --at 02:38:36.517
+  odradek replay seed-42/node-*.odr --node 2 --event 1375
   odradek replay node-*.odr --html story.html`,
 		RunE: f.run,
 
@@ -60,6 +64,8 @@ cannot read its state snapshot.`,
 	flags := cmd.Flags()
 	flags.StringVar(&f.at, "at", "", "with \"why\", explain the error or delay at this time, such as "+
 		"02:38:36;\nwithout \"why\", replay up to this time and start the debugger")
+	flags.Int32Var(&f.node, "node", 0, "with --at or --event, start the debugger on the node with this ID")
+	flags.IntVar(&f.event, "event", 0, "with --node, replay that node's first N events and start the debugger")
 	flags.StringVar(&f.from, "from", "", "show only events at or after this time, such as 02:38:36")
 	flags.StringVar(&f.to, "to", "", "show only events at or before this time, such as 02:40:00")
 	flags.StringVar(&f.about, "about", "", "show only events for this partition, topic, group or node (node-ID)")
@@ -137,9 +143,12 @@ func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
 		return UsageError{fmt.Errorf("invalid --names %s: must be shown or hidden", f.names)}
 	case f.slow <= 0:
 		return UsageError{fmt.Errorf("invalid --slow %s: must be a positive duration, such as 100ms", f.slow)}
-	case hidden && f.at != "" && whyArg < 0 && f.page == "":
-		return UsageError{errors.New("--names hidden cannot be used when stepping with --at, because the debugger " +
-			"prints raw events")}
+	case hidden && f.debugs(whyArg >= 0):
+		return UsageError{errors.New("--names hidden cannot be used when stepping with --at or --event, because the " +
+			"debugger prints raw events")}
+	}
+	if err := f.checkStart(cmd, whyArg >= 0); err != nil {
+		return UsageError{err}
 	}
 	pieces, err := openRecordings(files, cmd.ErrOrStderr())
 	if err != nil {
@@ -163,15 +172,49 @@ func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
 	return divergedError{}
 }
 
+// debugs reports whether the command line starts the debugger.
+func (f *replayFlags) debugs(whyArg bool) bool {
+	return (f.at != "" || f.event != 0) && !whyArg && f.page == ""
+}
+
+// checkStart validates --node and --event as far as that is possible without the recordings.
+func (f *replayFlags) checkStart(cmd *cobra.Command, whyArg bool) error {
+	hasNode, hasEvent := cmd.Flags().Changed("node"), cmd.Flags().Changed("event")
+	switch {
+	case hasEvent && (!hasNode || f.at != "" || f.event < 1):
+		return errors.New("--event counts the events of one node from 1, so it needs --node and replaces --at, as in " +
+			"--node 2 --event 1375")
+	case hasNode && !f.debugs(whyArg):
+		return errors.New("--node starts the debugger, so it needs --at or --event, without \"why\" or --html; to " +
+			"filter the timeline, use --about node-ID")
+	}
+	return nil
+}
+
+// debug runs the debugger.
+func (f *replayFlags) debug(cmd *cobra.Command, s *timeline.Story, at time.Time) error {
+	start := timeline.Start{At: at, Event: f.event}
+	if cmd.Flags().Changed("node") {
+		if start.Node = s.NodeOf(record.NodeID(f.node)); start.Node == nil {
+			return UsageError{fmt.Errorf("--node %d: the files contain no recording of that node; add its file", f.node)}
+		}
+		if events := start.Node.Events(); f.event > events {
+			return UsageError{fmt.Errorf("--event %d: the recording of node %d has only %d events; use a number from "+
+				"the run that saved these files", f.event, f.node, events)}
+		}
+	}
+	s.Step(textfile.NewReader(cmd.InOrStdin(), nil), cmd.OutOrStdout(), start)
+	return nil
+}
+
 // maxExplanations is the number of distinct problems that "why" explains at once.
 const maxExplanations = 8
 
 func (f *replayFlags) print(
 	cmd *cobra.Command, s *timeline.Story, filter timeline.Filter, q timeline.Question, whyArg bool,
 ) error {
-	if f.page == "" && f.at != "" && !whyArg {
-		s.Step(textfile.NewReader(cmd.InOrStdin(), nil), cmd.OutOrStdout(), q.At)
-		return nil
+	if f.debugs(whyArg) {
+		return f.debug(cmd, s, q.At)
 	}
 	out := bufio.NewWriter(cmd.OutOrStdout())
 	var err error

@@ -16,6 +16,7 @@ import (
 	"odradek/disk/archive"
 	"odradek/internal/testkit/need"
 	"odradek/sim"
+	"odradek/sim/cluster"
 	"odradek/sim/replay/timeline"
 	"odradek/sim/scenario"
 )
@@ -24,12 +25,15 @@ import (
 func recordSeed(t *testing.T, profile string, seed uint64, change func(*scenario.Options)) (pieces [][]byte) {
 	t.Helper()
 	cfg := sim.Config{Options: scenario.Draw(seed, scenario.Profile{Name: profile, Rate: scenario.Usual}), Shadow: true,
-		Pieces: &pieces}
+		Capture: &cluster.Capture{DisksAt: cluster.EndOfRun}}
 	if change != nil {
 		change(&cfg.Options)
 	}
 	if r := sim.Run(cfg); r.Outcome != sim.OK {
 		t.Fatalf("seed %d: %s: %s", seed, r.Oracle, r.Found)
+	}
+	for _, n := range cfg.Capture.Nodes {
+		pieces = append(pieces, n.Chunks...)
 	}
 	return pieces
 }

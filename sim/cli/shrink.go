@@ -106,8 +106,10 @@ func (f *shrinkFlags) shrink(ctx context.Context, out, errOut io.Writer) error {
 		told.Print(out, f.again(f.seed))
 		return fmt.Errorf("--out: %w", err)
 	}
-	again := f.again(f.seed) + " --edit " + quoted(f.out)
+	f.edit = f.out
+	again := f.again(f.seed) + f.edited()
 	told.Print(out, again)
+	f.printDebugCommands(out, &told.Result)
 	if f.page != "" {
 		if err := told.Page(f.page, again); err != nil {
 			return fmt.Errorf("--html: %w", err)

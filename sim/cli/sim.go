@@ -59,6 +59,9 @@ type flags struct {
 	profile  string
 	rate     string
 	drawn    scenario.Profile // of the two
+	save     saveFlags
+
+	isFullBinary bool // the program also has the other commands of odradek
 
 	length       time.Duration // of --for
 	coverageFile string
@@ -121,6 +124,7 @@ func quoted(path string) string {
 // choose reads what says of which kind the worlds are. Files behind --recording belong to it: a shell
 // has made them of node-*.odr.
 func (f *flags) choose(cmd *cobra.Command, args []string) (err error) {
+	f.isFullBinary = cmd.Root().Name() != "sim"
 	if err := f.failOn.check(); err != nil {
 		return err
 	}
@@ -183,6 +187,7 @@ Exit codes:
   22  correctness failure: a guarantee or an internal rule was violated`,
 		Example: `  odradek sim --seed 42
   odradek sim --seed 42 --trace trace.txt
+  odradek sim --seed 42 --save seed-42 --disks-at 2.5s
   odradek sim --seeds 0-9999 --profile all
   odradek sim --for 10m --fail-on guarantee --coverage-file coverage.json
   odradek sim --recording node-*.odr
@@ -192,7 +197,11 @@ Exit codes:
 			if err := f.choose(cmd, args); err != nil {
 				return err
 			}
-			if len(f.recordings) > 0 && !f.sweeps(cmd) && !cmd.Flags().Changed("seed") {
+			onlyChecks := len(f.recordings) > 0 && !f.sweeps(cmd) && !cmd.Flags().Changed("seed")
+			if err := f.save.check(cmd, !f.sweeps(cmd) && !onlyChecks); err != nil {
+				return UsageError{err}
+			}
+			if onlyChecks {
 				return checkRecordings(cmd.OutOrStdout(), cmd.ErrOrStderr(), f.recordings)
 			}
 			if err := f.modelOnRecordings(cmd.ErrOrStderr()); err != nil {
@@ -233,6 +242,7 @@ func (f *flags) register(cmd *cobra.Command) {
 		"write the clients' operations and results to this file,\nfor odradek check")
 	cmd.Flags().StringVar(&f.pages, "html", "",
 		"write a visualization of each non-linearizable partition history\nto this directory")
+	f.save.register(cmd)
 	cmd.Flags().StringVar(&f.profile, "profile", scenario.Standard.Name,
 		"kind of scenario to simulate:\n"+scenario.DescribeProfiles())
 	cmd.Flags().StringVar(&f.rate, "rate", scenario.Standard.Rate,
@@ -257,7 +267,7 @@ func (f *flags) register(cmd *cobra.Command) {
 // one runs one seed, and tells its options; if it fails, how, before them. Last of all is the line that sums it up.
 func one(out io.Writer, f *flags) error {
 	cfg := sim.Config{Options: scenario.Draw(f.seed, f.drawn.Of(f.seed)), BlackBox: f.blackBox, JudgesOnly: f.judges,
-		Shadow: f.shadow}
+		Shadow: f.shadow, Capture: f.save.capture()}
 	if f.edit != "" {
 		var err error
 		if cfg.Edit, err = shrink.Read(f.edit, &cfg.Options); err != nil {
@@ -290,12 +300,19 @@ func one(out io.Writer, f *flags) error {
 	start := time.Now()
 	r := sim.Run(cfg)
 	wall := time.Since(start)
-	fileErr := write()
+	saveErr := f.save.write(cfg.Capture, &r)
+	if errors.As(saveErr, new(UsageError)) {
+		return errors.Join(saveErr, write(), closeTrace())
+	}
+	fileErr := errors.Join(write(), saveErr)
 	if err := closeTrace(); err != nil {
 		fileErr = errors.Join(fileErr, fmt.Errorf("--trace: %w", err))
 	}
 	if r.Outcome == sim.OK {
 		printOptions(out, &cfg.Options)
+		if cfg.Capture != nil && saveErr == nil {
+			f.printDebugCommands(out, &r)
+		}
 	} else {
 		told.tell(out, f, &cfg, &r)
 	}

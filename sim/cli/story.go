@@ -87,6 +87,7 @@ func (f *flags) conclude(out io.Writer, r *sim.Result) {
 		fmt.Fprintf(out, "next: %s\n", f.shrinkCommandLine(f.seed))
 	}
 	fmt.Fprintln(out, describeClass(r))
+	f.printDebugCommands(out, r)
 }
 
 // timed is a line of the trace as people read it: its time in seconds, and records by their names.

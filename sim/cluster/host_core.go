@@ -93,6 +93,7 @@ func (n *Node) step(ev *contract.Event) {
 	n.trackCompaction(ev)
 	n.trackPack(ev)
 	n.recordStates()
+	n.recordChanges(ev)
 	n.observe(ev)
 	if !p.Core.Released() {
 		n.checkClock()

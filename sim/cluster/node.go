@@ -64,7 +64,8 @@ type Node struct {
 	Cfg         *config.Node         // of its last start, by
 	entries     []config.Entry
 
-	demotedAt Time // the last time at which it was demoted
+	demotedAt      Time // the last time at which it was demoted
+	recordedEvents int  // the number of events that the flight recordings of all its processes have, or would have
 
 	swapsAtStart []string // see interruptedSwaps
 
@@ -160,6 +161,8 @@ type process struct {
 	pauseEnds   []Time               // the recent ones
 	diskFault   bool                 // see oracle.Step
 	behindAt    Time                 // the last time at which hasRejoinedQuorum was false
+
+	lastQuorum core.QuorumState // after the last step; kept only for Config.Record
 
 	handoverSteps      int  // how many steps of the current handover have run
 	handoverUnreported bool // a handover has ended, but the core has not received its result

@@ -9,6 +9,7 @@ import (
 	"odradek/core/base/prng"
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/core/stream"
 	"odradek/linearizability"
 	"odradek/net/codec"
 	"odradek/sim/mark"
@@ -81,8 +82,8 @@ type Config struct {
 	// Shadow has each process recorded, and replayed by a second core. It changes nothing but the time
 	// that a run takes, which it doubles.
 	Shadow bool
-	// Pieces takes those recordings; nil: not wanted.
-	Pieces *[][]byte
+	// Capture receives the recordings and the disks of the nodes, also without Shadow. It may be nil.
+	Capture *Capture
 
 	Broken Broken // tests only
 }
@@ -157,6 +158,7 @@ type World struct {
 	Objects     Objects                        // nil if the run has no object store
 	actors      []Actor
 	closers     []func()
+	active      *Node // the node that the current event is for, directly or through a connection; may be nil
 
 	hadSecondCluster bool // a wiped controller has started one
 }
@@ -191,6 +193,7 @@ const (
 type Failure struct {
 	Outcome       Outcome
 	Oracle, Found string
+	Position      Position
 }
 
 // DrainBound is the virtual time in which clients must be done after faults have stopped, and readers after that.
@@ -207,7 +210,7 @@ func (w *World) Fail(outcome Outcome, oracle, found string) {
 		return
 	}
 	if w.Failure == nil && !(w.Cfg.JudgesOnly && outcome == Correctness) {
-		w.Failure = &Failure{Outcome: outcome, Oracle: oracle, Found: found}
+		w.Failure = &Failure{Outcome: outcome, Oracle: oracle, Found: found, Position: w.PositionOf(found)}
 		w.Note("world", outcome.String()+" "+oracle+": "+found)
 	}
 }
@@ -274,10 +277,13 @@ func (w *World) Dispatch(e *Event) {
 	case EvLearn:
 		w.Links[e.Who].learn(simnet.Side(e.N))
 	case EvArrive:
+		w.active = w.Links[e.Who].Node
 		w.Links[e.Who].arrive(e)
 	default:
+		w.active = w.Nodes[e.Who]
 		w.Nodes[e.Who].handle(e)
 	}
+	w.active = nil // not deferred, because the position of a panic needs it
 }
 
 // Reach notes that a rare state was reached.
@@ -287,6 +293,9 @@ func (w *World) Reach(m mark.Mark) { w.Marks[m] = true }
 type Record struct {
 	Times   []Time // by number of event, from 1: Times[0] is that of event 1
 	History linearizability.History
+	Changes []Change
+
+	partitions map[stream.ID]*image.Partition // the newest state that any node has published
 }
 
 // At is when an event happened.

@@ -28,6 +28,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"odradek/sim/cli"
 )
 
@@ -59,6 +61,9 @@ func main() {
 	if len(os.Args) > 1 && os.Args[1] == "sim" {
 		os.Exit(simulate(os.Stderr, os.Args[2:]))
 	}
+	if len(os.Args) > 1 && os.Args[1] == "replay" { // only a binary with the same bug can replay its recordings
+		os.Exit(execute(cli.Replay(), os.Stderr, os.Args[2:]))
+	}
 	if len(os.Args) > 1 && subcommands[os.Args[1]] != nil {
 		if err := subcommands[os.Args[1]](os.Args[2:]); err != nil {
 			fmt.Fprintln(os.Stderr, "planted: "+err.Error())
@@ -88,7 +93,7 @@ func main() {
 	page := flag.Bool("page", false, "record the seeds that are hard to find in sim/planted/results.md")
 	flag.DurationVar(&f.patience, "patience", 30*time.Minute, "time limit of the search for the bugs of one profile")
 	if flag.Parse(); flag.NArg() > 0 { // else a word that is no command would begin the sweep of all bugs
-		fmt.Fprintf(os.Stderr, "planted: unknown command %q: expected sim, mutants, reach, swarm, or only flags\n",
+		fmt.Fprintf(os.Stderr, "planted: unknown command %q: expected sim, replay, mutants, reach, swarm, or flags\n",
 			flag.Arg(0))
 		os.Exit(2)
 	}
@@ -106,8 +111,10 @@ func main() {
 }
 
 // simulate is `odradek sim`.
-func simulate(errOut io.Writer, args []string) int {
-	cmd := cli.Command()
+func simulate(errOut io.Writer, args []string) int { return execute(cli.Command(), errOut, args) }
+
+// execute runs a command of odradek, and returns its exit code.
+func execute(cmd *cobra.Command, errOut io.Writer, args []string) int {
 	cmd.SetArgs(args)
 	cmd.SilenceUsage, cmd.SilenceErrors = true, true
 	err := cmd.Execute()

@@ -13,6 +13,9 @@ import (
 	"odradek/core/recording/values"
 )
 
+// Simulated takes the place of the release in the recordings of simulated nodes.
+const Simulated = "simulated"
+
 // Player replays the chunks (pieces) of one node's recording in order.
 type Player struct {
 	// Core has run all steps so far. If it is nil, steps are only read, until a chunk starts with a state snapshot or a

@@ -55,6 +55,8 @@ type Line struct {
 	Sort  Sort
 	Text  string
 	Clash bool // it is contradicted by another line, or by the finding
+
+	minor bool // it is a change of a partition that the finding does not name
 }
 
 // rank orders what happened at one time: what a fault does comes behind it, and the failure last.
@@ -75,6 +77,7 @@ type Sort string
 const (
 	Fault  Sort = "fault"
 	Node   Sort = "node"
+	Change Sort = "change" // a decision of a node, such as an election or a truncation
 	World  Sort = "world"
 	Client Sort = "client"
 	Final  Sort = "failure"
@@ -105,6 +108,7 @@ func (s *Search) Tell() *Story {
 	t.Result = s.run(cfg)
 	t.Part = partitionName().FindString(t.Result.Found)
 	t.enter(record)
+	t.addChanges(record.Changes)
 	t.Lines = append(t.Lines, t.attempts.lines(t.Part)...)
 	if t.Part != "" {
 		var page bytes.Buffer
@@ -116,6 +120,17 @@ func (s *Search) Tell() *Story {
 	return t
 }
 
+// addChanges adds the decisions of the nodes. If the finding names a partition, it omits those about the other
+// partitions of clients. Internal topics remain, because their leaders are the coordinators.
+func (t *Story) addChanges(changes []cluster.Change) {
+	for _, c := range changes {
+		minor := c.Partition != "" && c.Partition != t.Part
+		if !minor || t.Part == "" || strings.HasPrefix(c.Partition, "__") {
+			t.Lines = append(t.Lines, Line{At: c.At, Who: c.Node, Sort: Change, Text: c.Text, minor: minor})
+		}
+	}
+}
+
 // order puts the lines in the order of time.
 func (t *Story) order() {
 	slices.SortStableFunc(t.Lines, func(a, b Line) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.rank(), b.rank())) })
@@ -123,7 +138,7 @@ func (t *Story) order() {
 
 // nodeLines are the beginnings of what is told of the node, besides faults.
 var nodeLines = []string{"starts", "down ", "before operation ", "damaged: ", "rotten: ", "halted: ",
-	"operator: "}
+	"operator: ", "has an empty ", "does not reach ", "permanent fault: ", "unreadable: ", "is upgraded", "goes back to "}
 
 // nodeEvents rewords node lines for the report. The trace itself is hashed into the digest and cannot change.
 var nodeEvents = strings.NewReplacer(
@@ -315,7 +330,7 @@ func (t *Story) Print(out io.Writer, again string) {
 	fmt.Fprintln(out, "\nevents:")
 	shown, dropped := t.fit()
 	if dropped > 0 {
-		fmt.Fprintf(out, "  (%d earlier lines omitted)\n", dropped)
+		fmt.Fprintf(out, "  (%d less important lines omitted)\n", dropped)
 	}
 	for _, l := range shown {
 		text := fmt.Sprintf("%8s  %-7s %s", Clock(l.At), l.Who, l.label())
@@ -346,13 +361,19 @@ func batches(n int) string {
 	return fmt.Sprintf("%d batches", n)
 }
 
-// fit returns the lines that are printed, and how many are not: first what clients did goes, then what became of nodes, the earliest first.
+// fit returns the lines that are printed, and the number of the others. It drops the earliest lines of the least
+// important kind first. It always keeps the faults, what operators did, and the decisions about the quorum and the
+// failed partition, because the cause of a failure can be long before it.
 func (t *Story) fit() (shown []Line, dropped int) {
 	shown = t.Lines
-	for _, sort := range []Sort{Client, Node} {
+	for _, mayDrop := range []func(*Line) bool{
+		func(l *Line) bool { return l.Sort == Client && !l.Clash },
+		func(l *Line) bool { return l.minor },
+		func(l *Line) bool { return l.Sort == Node && !l.Clash && !strings.HasPrefix(l.Text, "operator: ") },
+	} {
 		var kept []Line
 		for i, l := range shown {
-			if l.Sort != sort || l.Clash || len(kept)+len(shown)-i <= linesMost {
+			if !mayDrop(&l) || len(kept)+len(shown)-i <= linesMost {
 				kept = append(kept, l)
 			}
 		}

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +15,6 @@ import (
 	"odradek/core/base/fault"
 	"odradek/core/image"
 	"odradek/core/record"
-	"odradek/core/stream"
 	"odradek/sim/replay"
 )
 
@@ -36,21 +36,33 @@ next           run to this node's next timeline entry
 back [N]       go back one event, or N events
 at TIME        go to a time, such as 02:38:36.517
 node ID        switch to another node at the same time
-show NAME      print the state of a partition (such as orders-5) or a group
-watch NAME     run until the state of a partition or group changes
+show NAME      print the state of a partition (such as orders-5), a group, or the quorum
+watch NAME     run until that state changes
 why [SYMPTOM]  explain the most recent error or delay
 quit           exit`
 
 var errEnd = errors.New("end of this node's recording")
 
-// Step starts an interactive session at the given time. It returns when the user quits or the input ends.
-func (s *Story) Step(in io.Reader, out io.Writer, at time.Time) {
+// Start is where a session begins.
+type Start struct {
+	Node  *Node // nil selects the node of the last timeline event up to At
+	At    time.Time
+	Event int // if positive, the number of one of the node's events, which replaces At
+}
+
+// Step starts an interactive session. It returns when the user quits or the input ends.
+func (s *Story) Step(in io.Reader, out io.Writer, start Start) {
 	x := &Session{story: s, out: out}
-	x.choose(s.Nodes[0])
-	if h := s.latest(time.Time{}, at.Add(time.Millisecond), func(h *Happening) bool { return !h.Quiet }); h != nil {
+	x.choose(cmp.Or(start.Node, s.Nodes[0]))
+	h := s.latest(time.Time{}, start.At.Add(time.Millisecond), func(h *Happening) bool { return !h.Quiet })
+	if h != nil && start.Node == nil {
 		x.choose(s.NodeOf(h.Node))
 	}
-	x.do(func() error { return x.goTo(at) })
+	if start.Event > 0 {
+		x.do(func() error { return x.goToEvent(start.Event) })
+	} else {
+		x.do(func() error { return x.goTo(start.At) })
+	}
 	fmt.Fprintln(out, "commands: step, next, back, at, node, show, watch, why, quit; type help for details")
 	lines := bufio.NewScanner(in)
 	for fmt.Fprint(out, x.prompt()); lines.Scan(); fmt.Fprint(out, x.prompt()) {
@@ -275,20 +287,15 @@ func (x *Session) goTo(at time.Time) error {
 	return x.until(func() bool { return !x.now.Before(at) })
 }
 
-// state describes a partition or group, or returns nil if the node does not have it.
-func (x *Session) state(name string) []string {
-	c := x.player.Core
-	if c == nil || c.Committed == nil {
-		return nil
+// goToEvent moves to the node's event with a number, counted from 1.
+func (x *Session) goToEvent(number int) error {
+	if err := x.rewind(0); err != nil {
+		return err
 	}
-	at := strings.LastIndexByte(name, '-')
-	if number, err := strconv.ParseInt(name[at+1:], 10, 32); at > 0 && err == nil {
-		if t, ok := c.Committed.Topic(name[:at]); ok {
-			return c.ExplainPartition(stream.ID{Topic: t.ID, Partition: int32(number)})
-		}
-	}
-	return c.ExplainGroup(name)
+	return x.until(func() bool { number--; return number <= 0 })
 }
+
+func (x *Session) state(name string) []string { return describeState(x.player.Core, name) }
 
 func (x *Session) show(name string, watch bool) (err error) {
 	if x.player.Core == nil {
@@ -297,8 +304,8 @@ func (x *Session) show(name string, watch bool) (err error) {
 	}
 	lines := x.state(name)
 	if name == "" || lines == nil && !watch {
-		return fmt.Errorf("node %d has no partition or group named %q at this point; specify a group ID or a "+
-			"partition such as orders-5", x.node.ID, name)
+		return fmt.Errorf("node %d has no partition or group named %q at this point; specify a group ID, a "+
+			"partition such as orders-5, or quorum", x.node.ID, name)
 	}
 	if watch {
 		// Ignore the ages of follower fetches, which change with every event.

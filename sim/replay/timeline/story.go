@@ -155,9 +155,13 @@ func BuildTimeline(pieces []archive.Piece, o Options) *Story {
 
 func byNode(pieces []archive.Piece) (nodes []*Node) {
 	began := map[record.UUID]record.UnixMillis{} // start time of each process; the wall clock may jump within one
-	for _, p := range pieces {
-		if at, ok := began[p.Head.Incarnation]; !ok || p.Head.Began.Wall < at {
-			began[p.Head.Incarnation] = p.Head.Began.Wall
+	for i, p := range pieces {
+		wall := p.Head.Began.Wall
+		if p.Head.Release == replay.Simulated { // faults set its clock back by days, but its file is in order
+			wall = record.UnixMillis(i)
+		}
+		if at, ok := began[p.Head.Incarnation]; !ok || wall < at {
+			began[p.Head.Incarnation] = wall
 		}
 	}
 	pieces = slices.Clone(pieces)
@@ -184,6 +188,14 @@ func (s *Story) NodeOf(id record.NodeID) *Node {
 		return s.Nodes[i]
 	}
 	return nil
+}
+
+// Events returns the number of events in the node's recordings.
+func (n *Node) Events() (count int) {
+	for _, r := range n.Runs {
+		count += r.Events
+	}
+	return count
 }
 
 // Span returns the times of the first and the last recorded event.
