@@ -133,6 +133,9 @@ func (f *flags) printDebugCommands(out io.Writer, r *sim.Result) {
 		fmt.Fprintln(out, "debug:")
 	case at.Event == 0:
 		fmt.Fprintf(out, "debug: the run failed at %s\n", shrink.Clock(r.Virtual))
+	case at.IsOver:
+		fmt.Fprintf(out, "debug: the run failed at %s, while node %d (n%d) was down or recovering after its event %d\n",
+			shrink.Clock(r.Virtual), at.Node, at.Node-1, at.Event)
 	default:
 		fmt.Fprintf(out, "debug: the run failed at %s, at event %d of node %d (n%d)\n", shrink.Clock(r.Virtual),
 			at.Event, at.Node, at.Node-1)

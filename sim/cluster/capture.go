@@ -84,10 +84,11 @@ func (n *Node) appendFiles(files []File, dir string) []File {
 	names, _ := n.Disk.Names(dir) // the directory exists
 	for _, name := range names {
 		name = path.Join(dir, name)
-		if data, err := n.Disk.Peek(name); err == nil {
-			files = append(files, File{Path: name, Data: bytes.Clone(data)})
-		} else {
+		if n.Disk.IsDir(name) {
 			files = n.appendFiles(append(files, File{Path: name, IsDir: true}), name)
+		} else {
+			data, _ := n.Disk.Peek(name) // it was just listed
+			files = append(files, File{Path: name, Data: bytes.Clone(data)})
 		}
 	}
 	return files
@@ -97,7 +98,8 @@ func (n *Node) appendFiles(files []File, dir string) []File {
 type Position struct {
 	Cluster string // "" unless it is the second cluster of a mirror
 	Node    record.NodeID
-	Event   int // counted from 1, over all processes of the node
+	Event   int  // counted from 1, over all processes of the node
+	IsOver  bool // the process that handled the event has ended, and the next one has handled none yet
 }
 
 var nodeName = regexp.MustCompile(`\bn([0-9]+)\b`)
@@ -120,5 +122,5 @@ func (w *World) PositionOf(found string) Position {
 	if n == nil {
 		return Position{}
 	}
-	return Position{Node: n.Self(), Event: n.recordedEvents}
+	return Position{Node: n.Self(), Event: n.recordedEvents, IsOver: n.P == nil || !n.P.Booted}
 }

@@ -8,6 +8,7 @@
 //	go run ./sim/planted --only X --alone       and no other oracle catches it than those that its file names
 //	go run ./sim/planted --compile              each compiles; no sweep
 //	go run ./sim/planted --only X --build FILE  the simulator with the bug, to run by hand: FILE sim --seed N
+//	go run ./sim/planted --debug ./odradek      ten bugs can be debugged from their recordings, as the manual shows
 //	go run ./sim/planted --oracles              no bug: the names of the oracles, and where each is
 //	go run ./sim/planted --page                 all, and write sim/planted/results.md
 //	go run ./sim/planted reach                  no bug: which blocks of the core and which changes of state few seeds reach
@@ -47,6 +48,8 @@ type flags struct {
 	keep     string // the directory in which simulators are kept; "": they are not
 	compile  bool
 	alone    bool
+	debug    string // the odradek binary for debugAll; "": bugs are not debugged
+	rewrite  bool
 	build    string               // where the simulator with the bug goes; "": it is swept
 	page     func(*verdict) error // writes a verdict down; nil: nothing is to be written
 	patience time.Duration
@@ -89,6 +92,9 @@ func main() {
 	flag.BoolVar(&f.compile, "compile", false, "check that each bug compiles, and run no seeds")
 	flag.BoolVar(&f.alone, "alone", false,
 		"disable the bug's own oracles and check that 100 more seeds (or --seeds) pass")
+	flag.StringVar(&f.debug, "debug", "", "check that saved recordings show the wrong state of ten bugs, and run "+
+		manualPage+"; the value is the path of the odradek binary")
+	flag.BoolVar(&f.rewrite, "rewrite", false, "with --debug: update the seed and the outputs on that page")
 	oracles := flag.Bool("oracles", false, "list every oracle with a file that defines it, and exit")
 	page := flag.Bool("page", false, "record the seeds that are hard to find in sim/planted/results.md")
 	flag.DurationVar(&f.patience, "patience", 30*time.Minute, "time limit of the search for the bugs of one profile")
@@ -154,6 +160,8 @@ func run(out io.Writer, f *flags, page bool) error {
 	switch {
 	case f.build != "":
 		err = buildOne(ctx, t, bugs, f.build, f.node)
+	case f.debug != "":
+		err = debugAll(ctx, out, t, all, bugs, f)
 	case f.compile:
 		err = compileAll(ctx, out, t, bugs)
 	default:

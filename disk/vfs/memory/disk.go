@@ -303,6 +303,12 @@ func (d *Disk) Peek(path string) ([]byte, error) {
 	return n.data, nil
 }
 
+// IsDir reports whether a path names a directory. It does not count as a file operation.
+func (d *Disk) IsDir(path string) bool {
+	n, err := d.root.find(path)
+	return err == nil && n.dir
+}
+
 // Names returns the names in a directory as they are now, sorted; for oracles.
 func (d *Disk) Names(path string) ([]string, error) {
 	n, err := d.root.find(path)

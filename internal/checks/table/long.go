@@ -64,6 +64,8 @@ var longSimulatorRows = []Check{
 		Command: "go run ./sim/planted --sample 2"},
 	{Name: "planted-compile", Features: features("mutation"), Load: Computes, Takes: 5 * minute,
 		Command: "go run ./sim/planted --compile"},
+	{Name: "debug-a-seed", Features: features("simulator", "flight-recorder"), Load: Computes, Takes: 4 * minute,
+		Command: "go run ./sim/planted --debug $ODRADEK"},
 	{Name: "shrinker", Features: features("simulator"), Load: Alone, Takes: 2 * minute,
 		Command: "scripts/shrink-check fsync-tried-again"},
 }

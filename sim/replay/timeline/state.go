@@ -7,6 +7,7 @@ import (
 
 	"odradek/core"
 	"odradek/core/producer"
+	"odradek/core/record"
 	"odradek/core/stream"
 )
 
@@ -23,6 +24,11 @@ func describeState(c *core.Core, name string) []string {
 	if number, err := strconv.ParseInt(name[at+1:], 10, 32); at > 0 && err == nil {
 		if t, ok := c.Committed.Topic(name[:at]); ok {
 			return describePartition(c, stream.ID{Topic: t.ID, Partition: int32(number)})
+		}
+		if id, err := record.ParseUUID(name[:at]); err == nil { // some reports have the topic's ID instead
+			if _, ok := c.Committed.TopicByID(id); ok {
+				return describePartition(c, stream.ID{Topic: id, Partition: int32(number)})
+			}
 		}
 	}
 	lines := c.ExplainGroup(name)
