@@ -49,6 +49,16 @@ func numberAfter(pattern, text string) int {
 
 func number(text string) int { return numberAfter("", text) }
 
+// hasTransition reports whether any two consecutive states pass a test.
+func hasTransition(states []string, test func(was, is string) bool) bool {
+	for i, is := range states[1:] {
+		if test(states[i], is) {
+			return true
+		}
+	}
+	return false
+}
+
 var debugCases = []debugCase{
 	{bug: manualBug, profile: "duel", shows: "the high watermark is above a follower in the ISR",
 		finding: `R5: (?P<name>t\d+-\d+): offset \d+ is committed but is not on the disk of n(?P<index>\d+), which is in`,
@@ -92,23 +102,24 @@ var debugCases = []debugCase{
 			epoch := " " + found["epoch"] + " from offset"
 			return len(states) == 2 && strings.Contains(states[0], epoch) && !strings.Contains(states[1], epoch)
 		}},
-	{bug: "retention-beyond-watermark", profile: "single", shows: "the log starts above the high watermark",
-		finding: `R6: (?P<name>\S+): segments below offset \d+ were deleted, but .* watermark, (?P<watermark>\d+)`,
-		isWrong: func(found map[string]string, states []string) bool {
-			return numberAfter("log start offset ", states[0]) > number(found["watermark"])
+	{bug: "metadata-committed-when-written", profile: "brief", shows: "a write without fsync commits metadata",
+		finding: `image: after a restart, the metadata at offset`,
+		script:  "back 1000000\n" + strings.Repeat("watch quorum\n", 20),
+		isWrong: func(_ map[string]string, states []string) bool {
+			return hasTransition(states, func(was, is string) bool {
+				return strings.HasPrefix(is, "> Written metadata ") &&
+					numberAfter("high watermark ", is) > numberAfter("high watermark ", was)
+			})
 		}},
 	{bug: "lost-consumer-has-no-successor", profile: "groups", shows: "a member has left, but the group keeps its epoch",
 		finding: `response: n\d+: group "(?P<name>\w+)": the target of epoch \d+ gives`,
 		script:  "back 1000000\n" + strings.Repeat("watch NAME\n", 500),
 		isWrong: func(_ map[string]string, states []string) bool {
-			for i, is := range states[1:] {
-				was, epoch := states[i], numberAfter("consumer protocol, epoch ", is)
-				if epoch > 0 && epoch == numberAfter("consumer protocol, epoch ", was) &&
-					strings.Count(is, "= member ") < strings.Count(was, "= member ") {
-					return true
-				}
-			}
-			return false
+			return hasTransition(states, func(was, is string) bool {
+				epoch := numberAfter("consumer protocol, epoch ", is)
+				return epoch > 0 && epoch == numberAfter("consumer protocol, epoch ", was) &&
+					strings.Count(is, "= member ") < strings.Count(was, "= member ")
+			})
 		}},
 	{bug: "epoch-ends-no-transaction", profile: "single", shows: "the last stable offset waits for no open transaction",
 		finding: `response: .* Fetch .*LastStableOffset is (?P<stable>\d+), .*; (?P<name>[\w-]{22}-\d+) was `,
