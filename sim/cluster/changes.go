@@ -61,6 +61,9 @@ func (n *Node) recordChange(partition, format string, args ...any) {
 
 func (n *Node) recordQuorumChange(ev *contract.Event) {
 	was, is := n.P.lastQuorum, n.Quorum()
+	if is.Role == quorum.Prospective { // a pre-vote changes nothing, and the node may return to its leader
+		return
+	}
 	n.P.lastQuorum = is
 	sameEpoch := was.Epoch == is.Epoch
 	switch {
