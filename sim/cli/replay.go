@@ -196,7 +196,8 @@ func (f *replayFlags) debug(cmd *cobra.Command, s *timeline.Story, at time.Time)
 	start := timeline.Start{At: at, Event: f.event}
 	if cmd.Flags().Changed("node") {
 		if start.Node = s.NodeOf(record.NodeID(f.node)); start.Node == nil {
-			return UsageError{fmt.Errorf("--node %d: the files contain no recording of that node; add its file", f.node)}
+			return UsageError{fmt.Errorf("--node %d: the files contain no recording of that node; add its file",
+				f.node)}
 		}
 		if events := start.Node.Events(); f.event > events {
 			return UsageError{fmt.Errorf("--event %d: the recording of node %d has only %d events; use a number from "+

@@ -61,10 +61,12 @@ func hasTransition(states []string, test func(was, is string) bool) bool {
 
 var debugCases = []debugCase{
 	{bug: manualBug, profile: "duel", shows: "the high watermark is above a follower in the ISR",
-		finding: `R5: (?P<name>t\d+-\d+): offset \d+ is committed but is not on the disk of n(?P<index>\d+), which is in`,
+		finding: `R5: (?P<name>t\d+-\d+): offset \d+ is committed but is not on the disk of n(?P<index>\d+), ` +
+			`which is in`,
 		isWrong: func(found map[string]string, states []string) bool {
 			follower := "node " + strconv.Itoa(number(found["index"])+1)
-			return strings.Contains(states[0], follower+" ") && !strings.Contains(states[0], follower+" is caught up") &&
+			return strings.Contains(states[0], follower+" ") &&
+				!strings.Contains(states[0], follower+" is caught up") &&
 				numberAfter(follower+" is at offset ", states[0]) < numberAfter("high watermark ", states[0])
 		}},
 	{bug: "follower-believes-its-own-end", profile: "duel", shows: "a follower's high watermark is above its log end",
@@ -111,7 +113,7 @@ var debugCases = []debugCase{
 					numberAfter("high watermark ", is) > numberAfter("high watermark ", was)
 			})
 		}},
-	{bug: "lost-consumer-has-no-successor", profile: "groups", shows: "a member has left, but the group keeps its epoch",
+	{bug: "lost-consumer-has-no-successor", profile: "groups", shows: "a group keeps its epoch when a member leaves",
 		finding: `response: n\d+: group "(?P<name>\w+)": the target of epoch \d+ gives`,
 		script:  "back 1000000\n" + strings.Repeat("watch NAME\n", 500),
 		isWrong: func(_ map[string]string, states []string) bool {

@@ -138,7 +138,8 @@ func (t *Story) order() {
 
 // nodeLines are the beginnings of what is told of the node, besides faults.
 var nodeLines = []string{"starts", "down ", "before operation ", "damaged: ", "rotten: ", "halted: ",
-	"operator: ", "has an empty ", "does not reach ", "permanent fault: ", "unreadable: ", "is upgraded", "goes back to "}
+	"operator: ", "has an empty ", "does not reach ", "permanent fault: ", "unreadable: ", "is upgraded",
+	"goes back to "}
 
 // nodeEvents rewords node lines for the report. The trace itself is hashed into the digest and cannot change.
 var nodeEvents = strings.NewReplacer(
