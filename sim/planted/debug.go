@@ -105,7 +105,8 @@ func (s *debugSession) verify(ctx context.Context, c *debugCase) (string, error)
 		return "", fmt.Errorf("%s does not show that %s; the finding is %s\n%s", commands[3], c.shows,
 			found[""], shown)
 	}
-	if dumped, _, err := s.run(ctx, commands[4], ""); err != nil || !strings.Contains(dumped, "meta.properties") {
+	dump := commands[4] + " || [ $? = 1 ]" // it reports the writes that a power loss has torn
+	if dumped, _, err := s.run(ctx, dump, ""); err != nil || !strings.Contains(dumped, "meta.properties") {
 		return "", errors.Join(fmt.Errorf("%s does not print the disk", commands[4]), err)
 	}
 	return fmt.Sprintf("seed %d of %s, processes replayed: %d; %s", seed, c.profile, len(processes), c.shows), nil
