@@ -69,7 +69,7 @@ func renderManual(page string, seed int, run func(commands string) (string, erro
 		if block = "```sh\n" + commands + "```\n"; m[2] == "" {
 			return block
 		}
-		if output = strings.TrimSpace(timedLine.ReplaceAllString(output, "")); output == "" && err == nil {
+		if output = strings.Trim(timedLine.ReplaceAllString(output, ""), "\n"); output == "" && err == nil {
 			err = fmt.Errorf("the page shows the output of these commands, but they print nothing:\n%s", commands)
 		}
 		return block + "\n```text\n" + lineEnd.ReplaceAllString(output, "") + "\n```\n"

@@ -50,21 +50,21 @@ func report(found []difference) error {
 	return nil
 }
 
-var formatOptions = jsonv2.JoinOptions(json.DefaultOptionsV1(), jsonv2.WithMarshalers(jsonv2.MarshalFunc(
-	func(data []byte) ([]byte, error) {
-		if data == nil {
-			return []byte("null"), nil
-		}
-		return []byte(`"` + formatBytes(data) + `"`), nil
-	})))
-
 // format returns the value of a field as text.
 func format(value any) string {
 	if tags, ok := value.(kmsg.Tags); ok {
 		return fmt.Sprint(tags)
 	}
-	text, _ := jsonv2.Marshal(value, formatOptions) // a message has only strings, numbers and lists
+	// A message has only strings, numbers and lists, so this cannot fail.
+	text, _ := jsonv2.Marshal(value, json.DefaultOptionsV1(), jsonv2.WithMarshalers(jsonv2.MarshalFunc(marshalBytes)))
 	return string(text)
+}
+
+func marshalBytes(data []byte) ([]byte, error) {
+	if data == nil {
+		return []byte("null"), nil
+	}
+	return []byte(`"` + formatBytes(data) + `"`), nil
 }
 
 // maxListedBatches is the number of batches of one field that a report lists.
