@@ -8,6 +8,7 @@
 //	go run ./sim/planted --only X --alone       and no other oracle catches it than those that its file names
 //	go run ./sim/planted --compile              each compiles; no sweep
 //	go run ./sim/planted --only X --build FILE  the simulator with the bug, to run by hand: FILE sim --seed N
+//	go run ./sim/planted --debug ./odradek      ten bugs can be debugged from their recordings, as the manual shows
 //	go run ./sim/planted --oracles              no bug: the names of the oracles, and where each is
 //	go run ./sim/planted --page                 all, and write sim/planted/results.md
 //	go run ./sim/planted reach                  no bug: which blocks of the core and which changes of state few seeds reach
@@ -28,6 +29,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"odradek/sim/cli"
 )
 
@@ -45,6 +48,8 @@ type flags struct {
 	keep     string // the directory in which simulators are kept; "": they are not
 	compile  bool
 	alone    bool
+	debug    string // the odradek binary for debugAll; "": bugs are not debugged
+	rewrite  bool
 	build    string               // where the simulator with the bug goes; "": it is swept
 	page     func(*verdict) error // writes a verdict down; nil: nothing is to be written
 	patience time.Duration
@@ -58,6 +63,9 @@ var subcommands = map[string]func([]string) error{"mutants": mutantsCommand, "re
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == "sim" {
 		os.Exit(simulate(os.Stderr, os.Args[2:]))
+	}
+	if len(os.Args) > 1 && os.Args[1] == "replay" { // only a binary with the same bug can replay its recordings
+		os.Exit(execute(cli.Replay(), os.Stderr, os.Args[2:]))
 	}
 	if len(os.Args) > 1 && subcommands[os.Args[1]] != nil {
 		if err := subcommands[os.Args[1]](os.Args[2:]); err != nil {
@@ -84,11 +92,14 @@ func main() {
 	flag.BoolVar(&f.compile, "compile", false, "check that each bug compiles, and run no seeds")
 	flag.BoolVar(&f.alone, "alone", false,
 		"disable the bug's own oracles and check that 100 more seeds (or --seeds) pass")
+	flag.StringVar(&f.debug, "debug", "", "check that saved recordings show the wrong state of ten bugs, and run "+
+		manualPage+"; the value is the path of the odradek binary")
+	flag.BoolVar(&f.rewrite, "rewrite", false, "with --debug: update the seed and the outputs on that page")
 	oracles := flag.Bool("oracles", false, "list every oracle with a file that defines it, and exit")
 	page := flag.Bool("page", false, "record the seeds that are hard to find in sim/planted/results.md")
 	flag.DurationVar(&f.patience, "patience", 30*time.Minute, "time limit of the search for the bugs of one profile")
 	if flag.Parse(); flag.NArg() > 0 { // else a word that is no command would begin the sweep of all bugs
-		fmt.Fprintf(os.Stderr, "planted: unknown command %q: expected sim, mutants, reach, swarm, or only flags\n",
+		fmt.Fprintf(os.Stderr, "planted: unknown command %q: expected sim, replay, mutants, reach, swarm, or flags\n",
 			flag.Arg(0))
 		os.Exit(2)
 	}
@@ -106,8 +117,10 @@ func main() {
 }
 
 // simulate is `odradek sim`.
-func simulate(errOut io.Writer, args []string) int {
-	cmd := cli.Command()
+func simulate(errOut io.Writer, args []string) int { return execute(cli.Command(), errOut, args) }
+
+// execute runs a command of odradek, and returns its exit code.
+func execute(cmd *cobra.Command, errOut io.Writer, args []string) int {
 	cmd.SetArgs(args)
 	cmd.SilenceUsage, cmd.SilenceErrors = true, true
 	err := cmd.Execute()
@@ -147,6 +160,8 @@ func run(out io.Writer, f *flags, page bool) error {
 	switch {
 	case f.build != "":
 		err = buildOne(ctx, t, bugs, f.build, f.node)
+	case f.debug != "":
+		err = debugAll(ctx, out, t, all, bugs, f)
 	case f.compile:
 		err = compileAll(ctx, out, t, bugs)
 	default:
