@@ -1,0 +1,102 @@
+package modeltest
+
+import (
+	"errors"
+
+	"odradek/disk/vfs"
+	"odradek/disk/vfs/memory"
+)
+
+// faults is the state of the injection of crashes and errors.
+type faults struct {
+	left      int // the fault hits the file operation that brings this to 0; none is armed at 0
+	kind      faultKind
+	suspended bool // the model itself is using the disk
+	exiting   bool // see exit
+
+	needsReboot bool // a failed sync has dropped names that the page cache still shows
+	// lostCache is set if the page cache was lost since the last complete recovery.
+	lostCache bool
+	// synced is set if nothing is pending, so that damage can be applied to a stopped node.
+	synced bool
+}
+
+type faultKind int
+
+const (
+	crashFault faultKind = iota
+	errorFault
+)
+
+func (w *world) armFault(*log) {
+	w.faults.left = 1 + w.rng.IntN(pick(w.rng, 5, 20, 80))
+	w.faults.kind = pick(w.rng, crashFault, crashFault, errorFault)
+}
+
+func (w *world) beforeFileOperation(op memory.Op) error {
+	f := &w.faults
+	if f.suspended {
+		return nil
+	}
+	if *traceFiles {
+		w.Logf("      %s %s %s %d+%d", op.Kind, op.Path, op.To, op.Off, op.Len)
+	}
+	if f.left == 0 {
+		return nil
+	}
+	// A crash before a read equals one before the next change, so most reads do not count.
+	isRead := op.Kind == memory.OpRead || op.Kind == memory.OpSize || op.Kind == memory.OpList || op.Kind == memory.OpOpen
+	if isRead && (f.kind == crashFault || op.N%4 > 0) {
+		return nil
+	}
+	if f.left--; f.left > 0 {
+		return nil
+	}
+	w.Logf("fault at %s %s", op.Kind, op.Path)
+	if f.kind == crashFault {
+		w.crash(nil)
+	}
+	w.p.faulted = true
+	return w.fail(op)
+}
+
+// fail makes a file operation fail, with or without a part of its effect.
+func (w *world) fail(op memory.Op) error {
+	switch {
+	case op.Kind == memory.OpRead:
+		w.readFailed()
+	case w.oneIn(2):
+	case op.Kind == memory.OpWrite && w.oneIn(2), op.Kind == memory.OpCreate:
+		return vfs.ErrNoSpace
+	case op.Kind == memory.OpWrite && op.Len > 0:
+		w.disk.FailWrite(op.Path, w.rng.Int64N(op.Len))
+		return nil
+	case op.Kind == memory.OpSyncData, op.Kind == memory.OpSyncDir && op.Path != "":
+		w.faults.needsReboot = w.faults.needsReboot || failedSyncNeedsReboot(op)
+		w.disk.FailSync(op.Path)
+		return nil
+	}
+	return errors.New("injected error")
+}
+
+// crash ends the process, and sometimes cuts the power too. It does not return.
+func (w *world) crash(*log) { w.exit(w.faults.needsReboot || !w.oneIn(3)) }
+
+func (w *world) exit(losesPower bool) {
+	w.Logf("the process ends; power loss: %t", losesPower)
+	if f := &w.faults; losesPower {
+		w.disk.PowerLoss(pick(w.rng, w.rng.IntN, w.rng.IntN, w.rng.IntN, memory.NothingReaches))
+		f.lostCache, f.needsReboot = true, false
+	} else {
+		w.disk.Crash()
+	}
+	w.p, w.faults.synced, w.faults.exiting = nil, losesPower, true
+	panic(exit{})
+}
+
+// withoutFaults suspends the injection of faults until its result is called.
+func (w *world) withoutFaults() (resume func()) {
+	before := w.faults.suspended
+	w.faults.suspended = true
+	return func() { w.faults.suspended = before }
+}

@@ -1,0 +1,225 @@
+package modeltest
+
+import (
+	"fmt"
+	"math"
+	"path"
+	"slices"
+	"strings"
+
+	"odradek/core/contract"
+	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
+	"odradek/disk/segment/internal/journal"
+	"odradek/disk/vfs/memory"
+)
+
+// This file has every case in which an answer may differ from the history: the losses that the disk may report, and
+// the documented limits. Each limit is numbered as in design record 141.
+
+const endless record.Offset = math.MaxInt64
+
+// harm is what damage may have done to a log.
+type harm struct {
+	hit      contract.OffsetRange // the offsets of the damaged batches
+	reach    contract.OffsetRange // the offsets that may be reported as lost
+	repaired bool
+	txnIndex bool // a transaction index is damaged
+
+	looksTorn     bool // the damage can look like an interrupted write
+	inLastSegment bool
+}
+
+func (h *harm) exists() bool { return h.reach.To > 0 && !h.repaired || h.txnIndex }
+
+// blursProducers reports whether the core's producer state may differ from the history's. The model then appends no
+// further batches of producers, because it could not predict their effect.
+func (h *harm) blursProducers() bool { return h.reach.To > 0 }
+
+func (h *harm) touches(from, to record.Offset) bool { return h.reach.From < to && from < h.reach.To }
+
+// add records damage to a range of offsets. Recovery may also give up one batch on each side (limit 1).
+func (h *harm) add(l *log, from, to record.Offset) {
+	if h.reach.To > 0 {
+		from, to = min(from, h.hit.From), max(to, h.hit.To)
+	}
+	h.hit, h.reach, h.repaired = contract.OffsetRange{From: from, To: to}, contract.OffsetRange{To: endless}, false
+	if i := l.find(from); i > 0 && from >= l.cleanedTo {
+		h.reach.From = l.batches[i-1].BaseOffset
+	}
+	if i := l.find(to); i+1 < len(l.batches) && l.batches[i+1].NextOffset() <= l.durable && to >= l.cleanedTo {
+		h.reach.To = l.batches[i].NextOffset()
+	}
+}
+
+// expectDamage records what a wound may cause. It returns false for a wound that cannot be detected.
+func (w *world) expectDamage(x wound, data []byte) bool {
+	name := path.Base(x.path)
+	base, isSegment := formats.ParseLog(strings.TrimSuffix(strings.TrimSuffix(name, ".next"), formats.SwapSuffix))
+	switch {
+	case isSegment:
+		return w.expectSegmentDamage(x, data, base)
+	case strings.HasSuffix(x.path, segment.JournalPath) || name == segment.JournalLink:
+		w.damage.undetectable = w.damage.undetectable || !w.damage.journal && w.isUndetectableInJournal(x)
+		w.damage.journal, w.damage.journalDir = true, x.dir
+	case name == formats.StreamsFile, name == formats.MetadataFile, name == contract.LogStartCheckpoint:
+		w.damage.mayRefuse = true // These files cannot always be rebuilt.
+	}
+	for _, l := range w.logs {
+		if name == contract.RecoveryPointCheckpoint || name == contract.HighWatermarkCheckpoint {
+			l.floor = 0
+		}
+	}
+	for _, l := range w.owners(x) {
+		if strings.Contains(name, formats.SnapshotSuffix) { // limit 5
+			l.mayForget = max(l.mayForget, l.maxStart)
+		}
+		l.harm.txnIndex = l.harm.txnIndex || strings.Contains(name, formats.TxnIndexSuffix)
+	}
+	return true
+}
+
+func (w *world) expectSegmentDamage(x wound, data []byte, base record.Offset) bool {
+	hit, field := offsetsAt(x, data, base)
+	owners := w.owners(x)
+	// Limit 2: no CRC covers the leader epoch, nor a base offset that moves into a gap.
+	if field == "epoch" || field == "offset" && slices.ContainsFunc(owners, func(l *log) bool { return l.compacted }) {
+		return false
+	}
+	isLast := true
+	names, _ := w.disk.Names(path.Dir(x.path))
+	for _, name := range names {
+		if next, ok := formats.ParseLog(name); ok && next > base {
+			hit.To, isLast = min(hit.To, next), false
+		}
+	}
+	for _, l := range owners {
+		l.harm.add(l, hit.From, hit.To)
+		l.harm.inLastSegment = isLast || l.cut != nil
+		l.harm.looksTorn = x.effect != flipBit && x.effect != changeByte && x.effect != unreadable
+	}
+	return true
+}
+
+// afterUndetectableLoss lowers the promised end of a log. Limit 3: above the stored recovery point and high watermark,
+// missing or zeroed bytes in the last segment look like an interrupted write.
+func (l *log) afterUndetectableLoss(promised record.Offset) record.Offset {
+	if h := &l.harm; h.looksTorn && h.inLastSegment && !h.repaired {
+		return min(promised, max(l.floor, h.hit.From))
+	}
+	return promised
+}
+
+// isUndetectableInJournal implements limit 4: a cut, more than one wrong bit in the last two commits, and damage to
+// the oldest part of a journal whose parts are reused.
+func (w *world) isUndetectableInJournal(x wound) bool {
+	part := w.options.JournalPart
+	contents, err := journal.Read(w.disk.Mount(), x.path, part, w.tails.Budget > 0)
+	w.must(err)
+	records := contents.Records
+	if x.effect == flipBit || x.effect == remove {
+		return false
+	}
+	if len(records) <= 2 || x.effect == shorten {
+		return true
+	}
+	for _, r := range records[len(records)-2:] {
+		if slot := int64(r.Slot) * part; x.end > slot+r.At && x.start < slot+part {
+			return true
+		}
+	}
+	data, _ := w.disk.Peek(x.path)
+	oldest := int64(records[0].Slot) * part
+	return int64(len(data)) > (journal.MinParts-1)*part && x.end > oldest && x.start < oldest+part
+}
+
+func (w *world) warned(warning segment.Warning) {
+	w.Logf("  warning: %s: %s", warning.Path, warning.Message)
+	if strings.Contains(warning.Message, "journal is corrupt") && !w.damage.applied && !w.damage.readFailed {
+		w.Fatalf("an intact journal is reported as corrupt")
+	}
+}
+
+// acceptJournalDamage withdraws the promises that depended on a damaged journal, if the node has reported the loss.
+func (w *world) acceptJournalDamage() {
+	d := &w.damage
+	if !d.journal {
+		return
+	}
+	d.journal = false
+	isReported := len(w.p.dirs[d.journalDir].KeptJournals()) > 0
+	for _, l := range w.logs {
+		switch {
+		case l.dir != d.journalDir || !isReported && !d.undetectable:
+		case d.only == nil || d.undetectable:
+			l.harm.add(l, 0, endless)
+			l.durable, l.inFile = min(l.durable, l.floor), 0
+		case d.only == l:
+			l.durable, l.inFile = min(l.durable, l.harm.hit.From), 0
+		}
+	}
+}
+
+// readFailed accepts reported losses anywhere, because the disk treats unreadable bytes like wrong ones.
+func (w *world) readFailed() {
+	w.damage.readFailed = true
+}
+
+// acceptInterruptedTruncation implements limits 5 and 6 for a crash during a truncation.
+func (l *log) acceptInterruptedTruncation() {
+	switch {
+	case l.cut == nil:
+	case l.cut.All: // The snapshots are removed first.
+		l.mayForget = max(l.mayForget, l.maxStart)
+	case l.cut.To < l.cleanedTo: // The last batch may follow a gap, and then counts as corrupt.
+		l.harm.add(l, 0, endless)
+	}
+}
+
+// mayLackInState reports whether the producer state may lack the batch at an offset.
+func (l *log) mayLackInState(offset record.Offset) bool {
+	b := l.within(offset, offset+1)
+	return offset < l.mayForget || l.harm.touches(offset, offset+1) || l.isLost(offset, offset+1) ||
+		len(b) > 0 && b[0].headerMayGo
+}
+
+// mayLackEpoch reports whether the first batch of the epoch of b may be lost.
+func (l *log) mayLackEpoch(b *batch) bool { return l.harm.touches(b.BaseOffset, b.NextOffset()) }
+
+// mayHideTimestamp reports whether a lookup by time may skip a batch.
+func (l *log) mayHideTimestamp(b *batch) bool { return l.harm.touches(b.BaseOffset, b.NextOffset()) }
+
+// justifyLoss fails unless damage explains a range that the disk reports as lost.
+func (w *world) justifyLoss(l *log, r contract.OffsetRange) {
+	h := &l.harm
+	switch {
+	case !h.exists():
+		w.Fatalf("%v is not damaged, but the disk reports %+v as lost", l, r)
+	case h.txnIndex:
+	case r.Undecided() || l.usesTxns && h.touches(r.From, r.To): // The ranges of undecided transactions are merged.
+	case r.From < h.reach.From || r.To > h.reach.To:
+		w.Fatalf("%v: the disk reports %+v as lost, but the damage is within %+v", l, r, h.hit)
+	}
+}
+
+func (w *world) reportedLost(l *log, r *contract.OffsetRange) {
+	if r.To > l.start {
+		w.justifyLoss(l, *r)
+		l.found = r
+	}
+}
+
+// justifyError returns an error unless a fault or damage explains the failure of a read of a range.
+func (w *world) justifyError(l *log, code errcode.Code, from, to record.Offset, readsTxns bool) error {
+	h := &l.harm
+	isDamaged := h.exists() && (h.touches(from, to) || readsTxns && h.txnIndex)
+	if w.p.faulted || isDamaged && code != errcode.OffsetOutOfRange {
+		return nil
+	}
+	return fmt.Errorf("error %v without a cause", code)
+}
+
+// failedSyncNeedsReboot implements limit 7: a restart without a reboot repairs only the failed sync of a file's data.
+func failedSyncNeedsReboot(op memory.Op) bool { return op.Kind == memory.OpSyncDir }

@@ -1,0 +1,200 @@
+package modeltest
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/stream"
+	"odradek/disk/segment"
+	"odradek/disk/segment/tail"
+)
+
+// shutDown stops the node gracefully. It does not return.
+func (w *world) shutDown(*log) {
+	if w.p == nil {
+		return
+	}
+	w.Logf("graceful shutdown")
+	w.settle()
+	w.p.closing = true
+	for _, l := range w.logs {
+		if l.phase == open {
+			w.checkpoint(l)
+		}
+	}
+	w.settle()
+	w.storeCheckpoints(nil)
+	w.p.upkeep.Close()
+	for _, d := range w.p.dirs {
+		if w.p.failed {
+			break
+		}
+		w.store(d, contract.CleanMark, []byte(`{"version":0,"brokerEpoch":1}`))
+		delete(w.stored, w.root(d.ID())+contract.CleanMark)
+		d.WantAll()
+		w.settle()
+		if err := d.CloseFiles(); !w.p.faulted {
+			w.must(err)
+		}
+	}
+	w.crash(nil)
+}
+
+// start starts a process, and compares what it recovers with the model.
+func (w *world) start(withFaults bool) {
+	if w.faults.synced && w.oneIn(w.damageOdds) {
+		w.damageAtRest()
+	}
+	if w.faults.left = 0; withFaults && w.starts > 0 && w.oneIn(4) {
+		w.armFault(nil)
+	}
+	w.Logf("start")
+	found, err := w.recoverDirs()
+	if err != nil {
+		w.Logf("recovery fails: %v", err)
+		if w.refused = !w.p.faulted; w.refused && !w.damage.mayRefuse {
+			w.Fatalf("recovery fails without a cause: %v", err)
+		}
+		w.crash(nil)
+	}
+	w.acceptJournalDamage()
+	all := slices.Concat(found.Logs, found.Missing)
+	for _, f := range all {
+		w.Logf("  %v", printedEvent{&contract.Event{Kind: contract.EvOpened, Stream: f.Stream, Opened: f.Opened}})
+		if l := w.logOf(f.Stream); l == nil || l.phase == deleted {
+			w.Fatalf("recovery has found the deleted log %v", f.Stream)
+		}
+		if w.refused = f.Opened.Damage != ""; w.refused && w.damage.mayRefuse {
+			return
+		}
+		w.p.router.Found(f.Stream, f.Opened.Dir)
+	}
+	for _, l := range w.logs {
+		l.inFlight = 0
+		if i := slices.IndexFunc(all, func(f segment.Found) bool { return f.Stream == l.id }); i >= 0 {
+			w.recovered(l, all[i].Opened)
+		} else if l.phase == open {
+			w.Fatalf("%v is gone", l)
+		} else {
+			l.phase = deleted
+		}
+	}
+	w.faults.lostCache = false
+	w.resume(found.Futures)
+}
+
+func (w *world) recoverDirs() (segment.Recovered, error) {
+	p := &process{readAhead: segment.NewReadAhead(1, func() contract.Instant { return 1 })}
+	p.upkeep, p.readAhead.Limits = segment.NewUpkeep(p), w.options.Limits
+	w.p, w.faults.synced = p, false
+	w.starts++
+	options := w.options
+	options.JournalStart = w.starts << 34
+	if w.tails.Budget > 0 {
+		options.Tails = tail.NewPool(w.tails)
+	}
+	var dirs []*segment.Dir
+	for id := range stream.DirID(w.dirs) {
+		d := segment.OpenDirWith(w.mount(id), id, options)
+		d.OnWarning(w.warned)
+		if w.starts%2 == 0 {
+			d.SpreadWrites(1, func(n int, do func(int)) {
+				for _, i := range w.rng.Perm(n) {
+					do(i)
+				}
+			})
+		}
+		p.dirs, dirs = append(p.dirs, &logDir{Dir: d}), append(dirs, d)
+		if _, _, err := d.DropCleanMark(); err != nil {
+			return segment.Recovered{}, err
+		}
+	}
+	return segment.RecoverAll(dirs, func(recoveries []segment.LogRecovery) {
+		var scratch segment.Scratch
+		for i := 0; i < len(recoveries) && recoveries[i].Run(&scratch); i++ {
+		}
+	})
+}
+
+// resume issues what the core does after a start.
+func (w *world) resume(futures []contract.Future) {
+	for _, l := range w.logs {
+		if l.phase == deleting {
+			w.issue(l, contract.DiskOp{Kind: contract.DiskDelete, All: true, Returns: l.returns})
+		} else if l.phase == open {
+			w.sync(l)
+		}
+	}
+	for _, future := range futures {
+		w.resumeMove(future)
+	}
+}
+
+// recovered accepts a recovered log if it matches one of the histories that the crash may have left.
+func (w *world) recovered(l *log, o *contract.Opened) {
+	if l.dir = o.Dir; l.phase == deleting {
+		return
+	}
+	if o.Damage != "" {
+		w.Fatalf("%v is offline: %s", l, o.Damage)
+	}
+	promised := l.durable
+	if !w.faults.lostCache {
+		promised = max(promised, l.inFile)
+	}
+	promised = l.afterUndetectableLoss(promised)
+	emptying := l.cut != nil && l.cut.All
+	switch {
+	case o.LogEnd < promised:
+		w.Fatalf("%v ends at %d, but %d was promised", l, o.LogEnd, promised)
+	case emptying && o.LogStart == o.LogEnd:
+	case o.LogStart > l.maxStart || o.LogStart < l.minStart:
+		w.Fatalf("%v starts at %d, want %d to %d", l, o.LogStart, l.minStart, l.maxStart)
+	}
+	l.acceptInterruptedTruncation()
+	l.start, l.lost, l.found = o.LogStart, nil, nil
+	for _, r := range o.Lost {
+		if !r.Gap || !l.compacted {
+			w.justifyLoss(l, r)
+			l.lost = append(l.lost, r)
+		}
+	}
+	w.chooseHistory(l, o, emptying)
+	l.reopen(o)
+	l.phase, l.cut, l.syncedTo, l.epoch = open, nil, 0, l.epoch+1
+	l.durable, l.maxStart = min(l.durable, l.end), min(max(l.maxStart, l.start), l.end)
+	if o.Durable > l.start { // The core relies on this.
+		l.durable = max(l.durable, o.Durable)
+	}
+	l.floor = min(l.floor, max(l.intactEnd(o.RecoveryPoint), o.HighWatermark))
+	l.checkpoints = checkpoints{start: min(l.checkpoints.start, l.start), point: l.intactEnd(o.RecoveryPoint),
+		watermark: min(o.HighWatermark, l.checkpoints.watermark), cleaned: o.Cleaned}
+	w.check(l)
+}
+
+func (w *world) chooseHistory(l *log, o *contract.Opened, emptying bool) {
+	candidates := append([]history{l.history}, l.former...)
+	var errs []error
+	for _, h := range candidates {
+		if o.LogStart == o.LogEnd && (emptying || o.LogStart > h.end || len(o.Segments) == 0) {
+			h, l.mayForget = history{origin: o.LogStart, inherited: o.Producers, end: o.LogEnd}, o.LogEnd
+			l.minStart, l.cleanedTo = min(l.minStart, o.LogStart), 0
+		}
+		l.history = h.below(o.LogEnd)
+		l.written = l.end
+		err := errors.Join(l.compareOpened(o), w.compareAll(l, l.start))
+		if o.LogStart < h.origin || o.LogEnd > h.end && !l.isLost(o.LogEnd-1, o.LogEnd) {
+			err = fmt.Errorf("%v: the history has only [%d,%d)", l, h.origin, h.end)
+		}
+		if err == nil {
+			if l.former = nil; !w.faults.lostCache {
+				l.former = candidates
+			}
+			return
+		}
+		errs = append(errs, err)
+	}
+	w.must(errors.Join(errs...))
+}
