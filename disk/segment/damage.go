@@ -151,6 +151,10 @@ func (r *recovery) goOn() error {
 	}
 	l.segs = append(l.segs, newSegment(l.next, file))
 	r.kept = append(r.kept, keptIndex{})
+	// Only this snapshot keeps the producers once the earlier segments are deleted.
+	if err := r.renewSnapshot(l.next); err != nil {
+		return err
+	}
 	return r.writer.fs.SyncDir(l.folder)
 }
 

@@ -127,10 +127,14 @@ func (d *Dir) guardRemoved() bool {
 	return errors.Is(err, vfs.ErrNotExist)
 }
 
-// touchWitness creates journal.Witness if it can. It needs no sync, because only its presence proves anything.
+// touchWitness durably creates journal.Witness if it can.
 func touchWitness(fs vfs.FS) error {
-	if err := touch(fs, journal.Witness); !errors.Is(err, vfs.ErrNoSpace) && !errors.Is(err, vfs.ErrNotExist) {
-		return err
+	err := touch(fs, journal.Witness)
+	if err == nil {
+		err = fs.SyncDir(JournalGuard)
 	}
-	return nil
+	if errors.Is(err, vfs.ErrNoSpace) || errors.Is(err, vfs.ErrNotExist) {
+		return nil
+	}
+	return err
 }

@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 )
 
@@ -44,7 +45,7 @@ func (u *Upkeep) salvage(v *View, from record.Offset, limit int64) []byte {
 	// has the offset.
 	for _, name := range slices.Backward(names) {
 		if base, ok := keptSegmentBase(name); ok && base <= from {
-			if batches := u.salvageFile(v, name, base, from, limit); len(batches) > 0 {
+			if batches := u.salvageFile(v, names, name, base, from, limit); len(batches) > 0 {
 				return batches
 			}
 		}
@@ -52,7 +53,8 @@ func (u *Upkeep) salvage(v *View, from record.Offset, limit int64) []byte {
 	return nil
 }
 
-func (u *Upkeep) salvageFile(v *View, name string, base, from record.Offset, limit int64) (batches []byte) {
+func (u *Upkeep) salvageFile(v *View, names []string, name string, base, from record.Offset,
+	limit int64) (batches []byte) {
 	end, isSuperseded := formats.ParseSuperseded(name)
 	if !isSuperseded {
 		end = base + math.MaxInt32
@@ -75,6 +77,7 @@ func (u *Upkeep) salvageFile(v *View, name string, base, from record.Offset, lim
 		w.pos, w.next = last.pos, last.next
 	}
 	for int64(len(batches)) < limit && !w.ended() {
+		next := w.next
 		read, h, err := w.nextBatches(limit)
 		if err != nil || h != nil && h.To > from {
 			break
@@ -82,7 +85,13 @@ func (u *Upkeep) salvageFile(v *View, name string, base, from record.Offset, lim
 		if h != nil {
 			w.skip(h)
 		}
-		for it := record.StoredBatches(read); it.Next(); {
+		for it := record.StoredBatches(read); it.Next(); next = it.Batch.NextOffset() {
+			// The name of a corrupt segment does not bound its offsets, and no CRC covers them.
+			endsWithLeap := !isSuperseded && it.Batch.BaseOffset > next && it.Batch.NextOffset() == w.next
+			if endsWithLeap && !isFollowed(&w, names) {
+				u.salvaged = salvagePlace{}
+				return batches
+			}
 			if it.Batch.NextOffset() > from {
 				batches = append(batches, it.Batch.Data...)
 			}
@@ -93,4 +102,13 @@ func (u *Upkeep) salvageFile(v *View, name string, base, from record.Offset, lim
 		u.salvaged = salvagePlace{v.id, name, w.pos, w.next}
 	}
 	return batches
+}
+
+// isFollowed reports whether a batch header or a kept segment continues at the position of a reader, or after it.
+func isFollowed(w *segmentReader, names []string) bool {
+	b, err := batchscan.New(w.s.file, w.path, int64(w.s.size), record.HeaderSize).Header(w.pos)
+	return err == nil && b.BaseOffset >= w.next || slices.ContainsFunc(names, func(name string) bool {
+		base, ok := keptSegmentBase(name)
+		return ok && base == w.next
+	})
 }

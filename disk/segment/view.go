@@ -360,7 +360,24 @@ func (v *View) Load(from record.Offset, maxBytes int64) contract.Loaded {
 		if err := batchscan.CheckAll(part); err != nil {
 			return contract.Loaded{Err: errcode.CorruptMessage}
 		}
+		if !isConsecutive(part) { // No CRC covers the base offsets.
+			s := v.segment(v.indexOf(x.Base))
+			if end, err := v.intactEnd(s, x, nil); err != nil {
+				return contract.Loaded{Err: codeOf(locate(v.path(s), end.Pos, err))}
+			}
+		}
 		bytes = append(bytes, part...)
 	}
 	return contract.Loaded{Bytes: bytes}
+}
+
+// isConsecutive reports whether each batch begins at the offset at which the previous one ends.
+func isConsecutive(batches []byte) bool {
+	next := record.NoOffset
+	for it := record.StoredBatches(batches); it.Next(); next = it.Batch.NextOffset() {
+		if next != record.NoOffset && it.Batch.BaseOffset != next {
+			return false
+		}
+	}
+	return true
 }

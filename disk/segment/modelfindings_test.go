@@ -1,0 +1,124 @@
+package segment
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/producer"
+	"odradek/core/record"
+	"odradek/disk/segment/internal/journal"
+	"odradek/disk/vfs/memory"
+)
+
+// The reference model (package modeltest) has found the faults that these tests cover.
+
+func (m *markerLog) truncate(to record.Offset) contract.Event {
+	return m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: sid("a"), To: to}})[0]
+}
+
+func TestTruncationTrustsNoCorruptHeader(t *testing.T) {
+	const baseOffset, producerID = 0, 43
+	for name, c := range map[string]struct {
+		script  string
+		corrupt int
+		change  func([]byte)
+		to      record.Offset
+	}{
+		"a cut at the log end":   {"d1 plain", 0, flipByte(producerID + 6), 2},
+		"a negative producer ID": {"d1 plain plain", 0, func(p []byte) { p[producerID] |= 0x80 }, 2},
+		"a base offset":          {"plain plain plain", 1, flipByte(baseOffset + 6), 2},
+		"an earlier segment":     {"d1 plain roll plain plain", 0, flipByte(producerID + 6), 3},
+	} {
+		m := newMarkerLog(t, c.script)
+		m.corrupt(c.corrupt, c.change)
+		m.dir.logs[sid("a")].files.snapshots = nil // The producer state must come from the batches.
+		ev := m.truncate(c.to)
+		if o := ev.Opened; o == nil || len(o.Lost) != 1 || int(o.Lost[0].From) != c.corrupt || o.LogEnd != m.end {
+			t.Errorf("%s: %s, want the corruption and no cut", name, printEvent(&ev))
+		}
+	}
+}
+
+func TestTruncationRemovesABatchWithACorruptHeader(t *testing.T) {
+	m := newMarkerLog(t, "plain plain plain")
+	m.corrupt(1, erase)
+	if ev := m.truncate(1); ev.Opened == nil || ev.Opened.LogEnd != 1 || len(ev.Opened.Lost) > 0 {
+		t.Errorf("%s, want a log that ends at 1", printEvent(&ev))
+	}
+}
+
+// Recovery closes a corrupt active segment, and retention may then delete it.
+func TestProducersOutliveACorruptSegment(t *testing.T) {
+	m := newMarkerLog(t, "plain plain d1 plain")
+	m.corrupt(0, flipByte(70))
+	for range 2 {
+		m.dir = openDir(m.disk.Mount())
+		all, err := recoverAll(m.dir)
+		check(t, err)
+		if !slices.ContainsFunc(all[0].Producers, func(e producer.Entry) bool { return e.ID == 1 && e.Open }) {
+			t.Fatalf("the transaction of producer 1 is forgotten: %s", printOpened(all[0]))
+		}
+		m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("a"), To: m.end}})
+	}
+}
+
+// The follower of a compacted topic would append the batch at its corrupt offset.
+func TestSalvageRejectsACorruptBaseOffset(t *testing.T) {
+	m := newMarkerLog(t, "plain plain roll plain")
+	m.corrupt(1, flipByte(5))
+	m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: sid("a"), All: true,
+		Aside: []contract.OffsetRange{{From: 1, To: 2}}}})
+	v, _ := m.dir.View(sid("a"))
+	var offsets []record.Offset
+	for it := record.Batches(NewUpkeep(oneDir{dir: m.dir}).salvage(&v, 0, 1<<20)); it.Next(); {
+		offsets = append(offsets, it.Batch.BaseOffset)
+	}
+	if !slices.Equal(offsets, []record.Offset{0}) {
+		t.Errorf("salvaged the offsets %v, want only 0", offsets)
+	}
+}
+
+func TestRemovedJournalIsReportedAfterAPowerLoss(t *testing.T) {
+	disk := crashedWithLargeBatches(t)
+	disk.PowerLoss(memory.NothingReaches)
+	check(t, disk.Unlink(journal.File))
+	d := openDir(disk.Mount())
+	_, err := recoverAll(d)
+	if check(t, err); len(d.KeptJournals()) != 1 {
+		t.Error("recovery does not report that the journal is gone")
+	}
+}
+
+// A coordinator would continue its load after the corrupt offset, and so skip the rest of its log.
+func TestLoadRejectsACorruptBaseOffset(t *testing.T) {
+	for corrupt := 1; corrupt < 8; corrupt++ {
+		m := newMarkerLog(t, strings.Repeat("plain ", 8)) // A load skips the headers before an index entry.
+		m.corrupt(corrupt, flipByte(5))
+		v, _ := m.dir.View(sid("a"))
+		for it := record.Batches(v.Load(0, 1<<20).Bytes); it.Next(); {
+			if it.Batch.BaseOffset >= m.end {
+				t.Errorf("batch %d is loaded with offset %d", corrupt, it.Batch.BaseOffset)
+			}
+		}
+	}
+}
+
+func TestProducersOutliveAnInterruptedDeletion(t *testing.T) {
+	for stop, reached := 1, true; reached; stop++ {
+		m := newMarkerLog(t, "d1 roll plain roll plain roll plain")
+		stopAt := m.disk.Ops() + stop
+		m.disk.Before = func(op memory.Op) error {
+			if op.N == stopAt {
+				m.disk.PowerLoss(memory.NothingReaches)
+			}
+			return nil
+		}
+		m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("a"), To: 3}})
+		reached, m.disk.Before = m.disk.Ops() >= stopAt, nil
+		if m.restart(); len(m.opened.Producers) != 1 {
+			t.Fatalf("operation %d: producer 1 is forgotten: %s", stop, printOpened(m.opened))
+		}
+	}
+}
