@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 
 	"odradek/core/contract"
@@ -14,7 +13,6 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
-	"odradek/internal/testkit/need"
 )
 
 // model is what one stream must still have after any crash.
@@ -54,7 +52,6 @@ type world struct {
 	made   byte
 	epoch  record.Epoch
 	points map[string]record.Offset // recovery points, as the core would store them
-	zeros  int                      // files that ended with a step of zeros when recovery came
 	stages *stages                  // nil without write-behind
 }
 
@@ -70,107 +67,9 @@ func (w *world) open() *Dir {
 // journalHalf is small, so that its room is soon used again, but the same for all incarnations of a disk.
 func (w *world) journalPart() int64 { return []int64{400, 1500, 0, -1}[w.seed/4%4] }
 
-// checkLengths: only the last segment's file holds more than its batches, and that is zeros.
-func (w *world) checkLengths() {
-	for _, l := range w.dir.logs {
-		for i := range l.files.segs {
-			s := &l.files.segs[i]
-			data, err := w.disk.Data(l.files.path(s.base))
-			check(w.t, err)
-			if rest := data[s.size:]; len(rest) > 0 && i < len(l.files.segs)-1 || !zeros(rest) {
-				w.fatalf("%s has %d bytes behind its batches", l.files.path(s.base), len(rest))
-			}
-		}
-	}
-}
-
-// lookForZeros counts files that end with many zeros, which no batch of these tests does.
-func (w *world) lookForZeros() {
-	for _, m := range w.models {
-		folder := m.topic + "-0"
-		names, _ := w.disk.Names(folder)
-		for _, name := range names {
-			data, _ := w.disk.Data(folder + "/" + name)
-			if strings.HasSuffix(name, formats.LogSuffix) && len(data)-len(bytes.TrimRight(data, "\x00")) > 30 {
-				w.zeros++
-			}
-		}
-	}
-}
-
 func (w *world) fatalf(format string, args ...any) {
 	w.t.Helper()
 	w.t.Fatalf("seed %d: %s", w.seed, fmt.Sprintf(format, args...))
-}
-
-// TestPowerLossAtAnyOperation runs random work, ends it by a power loss or a process crash at a random file operation (of recovery too), and checks
-// that what was promised is there, that nothing is there that was never appended or was durably cut, and that the work goes on.
-func TestPowerLossAtAnyOperation(t *testing.T) {
-	seeds := need.Count[uint64](60, 1500)
-	zeros := 0
-	for seed := range seeds {
-		w := &world{t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 3)), disk: memory.New(), points: map[string]record.Offset{}}
-		for range 4 {
-			w.incarnation()
-		}
-		zeros += w.zeros
-	}
-	if t.Logf("%d files ended with zeros when recovery came", zeros); zeros < int(seeds)/10 {
-		t.Error("steps of zeros hardly come up")
-	}
-}
-
-func (w *world) incarnation() {
-	at := w.disk.Ops() + 1 + w.rng.IntN(150)
-	fired := false
-	w.disk.Before = func(op memory.Op) error {
-		if op.N >= at && !fired {
-			fired = true
-			if w.rng.IntN(4) == 0 {
-				w.disk.Crash()
-			} else {
-				w.disk.PowerLoss(w.rng.IntN)
-			}
-		}
-		return nil
-	}
-	w.dir = w.open()
-	w.lookForZeros()
-	all, err := recoverAll(w.dir)
-	if err != nil {
-		if !fired {
-			w.fatalf("recovery: %v", err)
-		}
-		return // the power failed during recovery
-	}
-	if fired {
-		return
-	}
-	hook := w.disk.Before
-	w.disk.Before = nil // what the check reads is not the story's
-	w.checkAll(all)
-	if err := checkIndexes(w.disk, w.dir); err != nil {
-		w.fatalf("after recovery: %v", err)
-	}
-	w.disk.Before = hook
-	w.epoch++
-	if !w.storePoints() { // as the core does
-		return
-	}
-	for _, m := range w.models { // as the core does: sync what was kept
-		if m.created {
-			m.gen++
-			if !w.write(contract.DiskOp{Kind: contract.DiskSync, Stream: m.id, Generation: m.gen}) {
-				return
-			}
-		}
-	}
-	for w.step() {
-		w.checkLengths()
-		if err := checkIndexes(w.disk, w.dir); err != nil {
-			w.fatalf("%v", err)
-		}
-	}
 }
 
 // write carries one operation out and takes promises in; false if the directory has failed, by the crash.

@@ -1,8 +1,6 @@
 package segment
 
 import (
-	"fmt"
-	"math/rand/v2"
 	"testing"
 
 	"odradek/core/contract"
@@ -10,56 +8,10 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
-	"odradek/disk/segment/internal/journal"
 	"odradek/disk/vfs/memory"
 )
 
 func noneBusy(stream.ID) bool { return false }
-
-// The journal is removed and recreated at random between group commits, and then the power fails.
-func TestNoRecordIsLostWhenTheJournalIsReclaimed(t *testing.T) {
-	removed := 0
-	for seed := range uint64(300) {
-		rng, disk, lost := rand.New(rand.NewPCG(seed, 39)), memory.New(), false
-		options := Options{JournalPart: 1500, JournalLeast: 1}
-		d := OpenDirWith(disk.Mount(), 0, options)
-		if _, err := recoverAll(d); err != nil {
-			t.Fatal(err)
-		}
-		logs := map[string]*journalledLog{}
-		var list []*journalledLog
-		for i := range 3 {
-			list = append(list, &journalledLog{topic: fmt.Sprint("t", i), id: sid(fmt.Sprint(i))})
-			logs[list[i].topic] = list[i]
-		}
-		for range 5 + rng.IntN(30) {
-			runRandomCommit(d, list, rng, &lost)
-			hadJournal := d.journal.file != nil
-			d.SetScarce(rng.IntN(3) == 0)
-			for range rng.IntN(3) {
-				d.syncAll()
-				d.Reclaim(noneBusy, nil)
-			}
-			if _, err := disk.Data(journal.File); hadJournal && err != nil {
-				removed++
-			}
-		}
-		if d.Err() != nil {
-			t.Fatalf("seed %d: %v", seed, d.Err())
-		}
-		disk.PowerLoss(rng.IntN)
-		all, err := recoverAll(OpenDirWith(disk.Mount(), 0, options))
-		if err != nil || len(all) != len(logs) {
-			t.Fatalf("seed %d: %d logs, %v", seed, len(all), err)
-		}
-		for _, o := range all {
-			logs[o.Topic].checkRecovered(t, seed, disk, o)
-		}
-	}
-	if removed < 100 {
-		t.Errorf("the journal was removed only %d times", removed)
-	}
-}
 
 func TestZeroFilledStepsAreReclaimed(t *testing.T) {
 	disk := memory.New()

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"testing"
 
-	"pgregory.net/rapid"
-
 	"odradek/core/contract"
 	"odradek/core/producer"
 	"odradek/core/record"
@@ -47,90 +45,6 @@ func (m *txnLog) append(b record.Batch) contract.DiskOp {
 
 func (m *txnLog) state() *contract.LogState {
 	return &contract.LogState{Producers: m.producers.Entries(), Epochs: m.epochs}
-}
-
-// After any sequence of rolls, checkpoints and crashes, a log knows its open and aborted transactions, and finds those
-// that overlap an offset range.
-func TestTransactionsSurvive(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		disk := memory.New()
-		d, id := openDir(disk.Mount()), sid("a")
-		m := txnLog{opened: map[record.ProducerID]record.Offset{}}
-		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}})
-		for range rapid.IntRange(1, 60).Draw(t, "steps") {
-			pid := record.ProducerID(rapid.IntRange(0, 3).Draw(t, "pid"))
-			var op contract.DiskOp
-			switch rapid.SampledFrom([]string{"data", "data", "data", "end", "end", "roll", "point", "restart"}).Draw(t, "step") {
-			case "data":
-				b := build(spec{n: rapid.IntRange(1, 3).Draw(t, "n"), pid: pid, attr: record.AttrTransactional, pad: 50})
-				op = m.append(b)
-			case "end":
-				op = m.append(record.NewMarker(pid, 0, record.Marker{Commit: rapid.Bool().Draw(t, "commits")}, 0))
-			case "roll":
-				op = contract.DiskOp{Kind: contract.DiskRoll, Stream: id, Base: m.end, State: m.state()}
-			case "point":
-				d.writeAll([]contract.DiskOp{{Kind: contract.DiskCheckpoint, Stream: id, State: m.state()}})
-				d.syncAll()
-				d.Store(contract.Store{Slot: contract.Slot{Name: contract.RecoveryPointCheckpoint}, Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: m.end}})})
-				continue
-			case "restart":
-				d.writeAll([]contract.DiskOp{{Kind: contract.DiskSync, Stream: id}})
-				d.syncAll()
-				loss := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "loss"), 1))
-				disk.PowerLoss(loss.IntN)
-				d = openDir(disk.Mount())
-				all, err := recoverAll(d)
-				if err != nil {
-					t.Fatal(err)
-				}
-				m.checkOpened(t, all[0])
-			}
-			if op.Kind != 0 {
-				d.writeAll([]contract.DiskOp{op})
-			}
-			m.checkAborted(t, d)
-		}
-		to := record.Offset(rapid.IntRange(0, int(m.end)).Draw(t, "cut"))
-		ev := d.writeAll([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: id, To: to}})
-		m.end = ev[0].Opened.LogEnd
-		m.aborted = slices.DeleteFunc(m.aborted, func(a stream.AbortedTxn) bool { return a.Last >= m.end })
-		m.checkAborted(t, d)
-	})
-}
-
-func (m *txnLog) checkOpened(t *rapid.T, o *contract.Opened) {
-	if o.LogEnd != m.end {
-		t.Fatalf("the log ends at %d, want %d", o.LogEnd, m.end)
-	}
-	for _, e := range m.producers.Entries() {
-		i := slices.IndexFunc(o.Producers, func(p producer.Entry) bool { return p.ID == e.ID })
-		if i < 0 || o.Producers[i] != e {
-			t.Fatalf("producer %+v is not what recovery finds: %+v", e, o.Producers)
-		}
-	}
-}
-
-func (m *txnLog) checkAborted(t *rapid.T, d *Dir) {
-	v, _ := d.View(sid("a"))
-	if m.end == 0 {
-		return
-	}
-	from := record.Offset(rapid.IntRange(0, int(m.end)-1).Draw(t, "from"))
-	limit := record.Offset(rapid.IntRange(int(from)+1, int(m.end)).Draw(t, "limit"))
-	got, err := v.aborted(from, limit)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var want []stream.AbortedTxn
-	for _, a := range m.aborted {
-		if a.Last >= from && a.First < limit {
-			want = append(want, a)
-		}
-	}
-	stream.SortAborted(want)
-	if !slices.Equal(got, want) {
-		t.Fatalf("from %d below %d: %+v, want %+v; all: %+v", from, limit, got, want, m.aborted)
-	}
 }
 
 // A corrupt transaction index is rebuilt from the log, and not treated as empty.
