@@ -15,9 +15,8 @@ import (
 
 // damage is the one event of corruption that a case may have.
 type damage struct {
-	applied    bool
-	readFailed bool
-	mayRefuse  bool // the node or a log may stay offline
+	applied   bool
+	mayRefuse bool // the node or a log may stay offline
 
 	journal      bool // the journal is damaged, and no recovery has completed since
 	journalDir   stream.DirID
@@ -33,7 +32,7 @@ const (
 	changeByte effect = "change a byte"
 	zeroSector effect = "zero a sector"
 	garble     effect = "overwrite a sector"
-	unreadable effect = "make a sector unreadable"
+	unreadable effect = "make a block unreadable"
 	shorten    effect = "cut the file"
 	remove     effect = "remove the file"
 )
@@ -110,6 +109,9 @@ func (w *world) damageFile(e effect, suffix string) {
 		x.end = size
 	case remove:
 		x.start, x.end = 0, size
+	case unreadable:
+		x.start -= x.start % 4096
+		x.end = min(x.start+4096, size)
 	default:
 		x.start -= x.start % 512
 		x.end = min(x.start+512, size)
@@ -191,7 +193,7 @@ func offsetsAt(x wound, data []byte, base record.Offset) (hit contract.OffsetRan
 		if end <= x.start {
 			hit.From = it.Batch.NextOffset()
 		}
-		if pos < x.end && x.end <= end && x.effect != shorten && x.effect != remove {
+		if pos < x.end && x.end <= end && !slices.Contains([]effect{shorten, remove, unreadable}, x.effect) {
 			hit.To = it.Batch.NextOffset()
 		}
 		switch {

@@ -3,6 +3,7 @@ package modeltest
 import (
 	"errors"
 
+	"odradek/disk/segment/internal/journal"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
@@ -60,20 +61,15 @@ func (w *world) beforeFileOperation(op memory.Op) error {
 	return w.fail(op)
 }
 
-// fail makes a file operation fail, with or without a part of its effect.
+// fail makes a file operation fail. A write may have a part of its effect, and a sync drops what it should have stored.
 func (w *world) fail(op memory.Op) error {
+	w.faults.needsReboot = w.faults.needsReboot || failureNeedsReboot(op)
 	switch {
-	case op.Kind == memory.OpRead:
-		w.readFailed()
 	case w.oneIn(2):
 	case op.Kind == memory.OpWrite && w.oneIn(2), op.Kind == memory.OpCreate:
 		return vfs.ErrNoSpace
 	case op.Kind == memory.OpWrite && op.Len > 0:
 		w.disk.FailWrite(op.Path, w.rng.Int64N(op.Len))
-		return nil
-	case op.Kind == memory.OpSyncData, op.Kind == memory.OpSyncDir && op.Path != "":
-		w.faults.needsReboot = w.faults.needsReboot || failedSyncNeedsReboot(op)
-		w.disk.FailSync(op.Path)
 		return nil
 	}
 	return errors.New("injected error")
@@ -99,4 +95,18 @@ func (w *world) withoutFaults() (resume func()) {
 	before := w.faults.suspended
 	w.faults.suspended = true
 	return func() { w.faults.suspended = before }
+}
+
+// removeJournal acts as a cleanup job. The node must replace the journal at its next check, and lose nothing.
+func (w *world) removeJournal(l *log) {
+	w.settle()
+	path := w.root(l.dir) + pick(w.rng, journal.Folder, journal.Link, journal.Guard)
+	if w.p.faulted || w.disk.FileAt(path) == (memory.FileID{}) {
+		return
+	}
+	w.Logf("another process removes %s", path)
+	defer w.withoutFaults()()
+	w.must(w.disk.Unlink(path))
+	w.tick(nil)
+	w.settle()
 }

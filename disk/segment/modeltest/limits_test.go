@@ -63,8 +63,10 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 		return w.expectSegmentDamage(x, data, base)
 	case strings.HasSuffix(x.path, segment.JournalPath) || name == segment.JournalLink:
 		w.damage.undetectable = w.damage.undetectable || !w.damage.journal && w.isUndetectableInJournal(x)
+		w.damage.mayRefuse = x.effect == remove // The operator must restore it from its hard link.
 		w.damage.journal, w.damage.journalDir = true, x.dir
-	case name == formats.StreamsFile, name == formats.MetadataFile, name == contract.LogStartCheckpoint:
+	case name == formats.StreamsFile, name == formats.MetadataFile, name == contract.LogStartCheckpoint,
+		segment.IsMarker(name):
 		w.damage.mayRefuse = true // These files cannot always be rebuilt.
 	}
 	for _, l := range w.logs {
@@ -105,11 +107,19 @@ func (w *world) expectSegmentDamage(x wound, data []byte, base record.Offset) bo
 
 // afterUndetectableLoss lowers the promised end of a log. Limit 3: above the stored recovery point and high watermark,
 // missing or zeroed bytes in the last segment look like an interrupted write.
-func (l *log) afterUndetectableLoss(promised record.Offset) record.Offset {
-	if h := &l.harm; h.looksTorn && h.inLastSegment && !h.repaired {
+func (l *log) afterUndetectableLoss(promised record.Offset, o *contract.Opened) record.Offset {
+	switch h := &l.harm; {
+	case !h.looksTorn || !h.inLastSegment || h.repaired:
+		return promised
+	case len(o.Segments) == 0: // Only the name of the removed segment may have recorded the log start.
+		h.add(l, 0, endless)
+		if l.maxStart = max(l.maxStart, o.LogEnd); l.minStart != l.checkpoints.start {
+			l.minStart = 0
+		}
+		return min(promised, l.floor)
+	default:
 		return min(promised, max(l.floor, h.hit.From))
 	}
-	return promised
 }
 
 // isUndetectableInJournal implements limit 4: a cut, more than one wrong bit in the last two commits, and damage to
@@ -137,7 +147,7 @@ func (w *world) isUndetectableInJournal(x wound) bool {
 
 func (w *world) warned(warning segment.Warning) {
 	w.Logf("  warning: %s: %s", warning.Path, warning.Message)
-	if strings.Contains(warning.Message, "journal is corrupt") && !w.damage.applied && !w.damage.readFailed {
+	if strings.Contains(warning.Message, "journal is corrupt") && !w.damage.applied {
 		w.Fatalf("an intact journal is reported as corrupt")
 	}
 }
@@ -160,11 +170,6 @@ func (w *world) acceptJournalDamage() {
 			l.durable, l.inFile = min(l.durable, l.harm.hit.From), 0
 		}
 	}
-}
-
-// readFailed accepts reported losses anywhere, because the disk treats unreadable bytes like wrong ones.
-func (w *world) readFailed() {
-	w.damage.readFailed = true
 }
 
 // acceptInterruptedTruncation implements limits 5 and 6 for a crash during a truncation.
@@ -198,7 +203,7 @@ func (w *world) justifyLoss(l *log, r contract.OffsetRange) {
 	case !h.exists():
 		w.Fatalf("%v is not damaged, but the disk reports %+v as lost", l, r)
 	case h.txnIndex:
-	case r.Undecided() || l.usesTxns && h.touches(r.From, r.To): // The ranges of undecided transactions are merged.
+	case r.Undecided():
 	case r.From < h.reach.From || r.To > h.reach.To:
 		w.Fatalf("%v: the disk reports %+v as lost, but the damage is within %+v", l, r, h.hit)
 	}
@@ -221,5 +226,7 @@ func (w *world) justifyError(l *log, code errcode.Code, from, to record.Offset, 
 	return fmt.Errorf("error %v without a cause", code)
 }
 
-// failedSyncNeedsReboot implements limit 7: a restart without a reboot repairs only the failed sync of a file's data.
-func failedSyncNeedsReboot(op memory.Op) bool { return op.Kind == memory.OpSyncDir }
+// failureNeedsReboot implements limit 7: a restart without a reboot repairs only the failed sync of a file's data.
+func failureNeedsReboot(op memory.Op) bool {
+	return op.Kind == memory.OpSyncDir || op.Kind == memory.OpSyncAll
+}

@@ -58,8 +58,8 @@ func (l *log) compareSegments(segments []stream.Segment) error {
 func (l *log) compareProducers(entries []producer.Entry) error {
 	want := l.producers()
 	for _, got := range entries {
-		if !slices.ContainsFunc(want, func(e producer.Entry) bool { return e.ID == got.ID }) && len(l.lost) == 0 {
-			return fmt.Errorf("producer %+v has never written", got)
+		if !slices.ContainsFunc(want, func(e producer.Entry) bool { return e.ID == got.ID }) && l.mayForget == 0 {
+			return fmt.Errorf("producer %d has never written", got.ID)
 		}
 	}
 	for _, e := range want {
@@ -68,7 +68,7 @@ func (l *log) compareProducers(entries []producer.Entry) error {
 			got = entries[i]
 		}
 		if got != e && !l.explains(got, e) {
-			return fmt.Errorf("the producer is %+v, want %+v", got, e)
+			return fmt.Errorf("producer %d is %s, want %s", e.ID, describe(got), describe(e))
 		}
 	}
 	return nil
@@ -76,9 +76,9 @@ func (l *log) compareProducers(entries []producer.Entry) error {
 
 // explains reports whether batches that the state may lack explain the difference between two states of a producer.
 func (l *log) explains(got, want producer.Entry) bool {
-	complete := l.mayForget == 0
+	complete := l.mayForget == 0 && !l.harm.blursProducers()
 	for _, b := range l.batches {
-		complete = complete && (b.ProducerID != want.ID || !l.mayLackInState(b.BaseOffset))
+		complete = complete && (b.ProducerID != want.ID || !b.cleaned)
 	}
 	if complete {
 		return false
@@ -98,8 +98,8 @@ func (l *log) explains(got, want producer.Entry) bool {
 			return false
 		}
 	}
-	if want.Open && l.mayLackInState(want.TxnFirst) {
+	if want.Open && l.mayLackInState(want.TxnFirst) || got.Open && got.TxnFirst < min(l.origin, l.mayForget) {
 		return true
 	}
-	return got.Open == want.Open && got.TxnFirst == want.TxnFirst || l.isLost(max(got.TxnFirst, want.TxnFirst), l.end)
+	return got.Open == want.Open && got.TxnFirst == want.TxnFirst || l.harm.touches(max(got.TxnFirst, want.TxnFirst), l.end)
 }

@@ -55,7 +55,7 @@ func (w *world) drawBatch(l *log) record.Batch {
 	}
 	if id > 0 && !l.harm.blursProducers() {
 		e, _ := l.state.Lookup(id)
-		if e.Open && w.oneIn(2) {
+		if id >= 3 && w.oneIn(10) || e.Open && w.oneIn(2) {
 			marker := record.Marker{Commit: w.oneIn(2), CoordinatorEpoch: int32(l.epoch)}
 			return record.NewMarker(id, e.Epoch+pick[int16](w.rng, 0, 0, 1), marker, w.now)
 		}

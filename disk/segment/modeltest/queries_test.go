@@ -10,7 +10,6 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/share"
-	"odradek/disk/segment/formats"
 )
 
 // query asks one random question about a random range of a log.
@@ -210,7 +209,13 @@ func (w *world) upload(l *log, q contract.LocatePartition) error {
 	if err := l.compareAborted(served, aborted); err != nil {
 		return err
 	}
-	return l.compareSnapshot(v.Snapshot(to))
+	producers, at, err := v.Snapshot(to)
+	if err != nil || len(producers) == 0 {
+		return w.unlessReplaced(l, err)
+	}
+	then := *l
+	then.history = l.below(at)
+	return then.compareProducers(producers.Entries())
 }
 
 // unlessReplaced accepts an error of a reader that opens files by their names, while an operation renames them.
@@ -219,13 +224,4 @@ func (w *world) unlessReplaced(l *log, err error) error {
 		return nil
 	}
 	return err
-}
-
-func (l *log) compareSnapshot(producers formats.ProducerWindows, at record.Offset, err error) error {
-	if err != nil || len(producers) == 0 {
-		return err
-	}
-	then := *l
-	then.history = l.below(at)
-	return then.compareProducers(producers.Entries())
 }

@@ -62,12 +62,19 @@ func (w *world) repair(*log) {
 		if lost == nil || !w.isReadable(l) || w.p.repair != nil || w.p.compaction.of(l) || w.p.move.of(l) {
 			continue
 		}
-		if slices.ContainsFunc(l.lost, contract.OffsetRange.Undecided) || w.oneIn(4) {
+		if l.lacksTxnState() || w.oneIn(4) {
 			w.copyAgain(l, *lost)
 		} else {
 			w.beginRepair(l, max(lost.From, l.start))
 		}
 	}
+}
+
+// lacksTxnState reports whether the core would copy a log again, because a repair does not rebuild its transactions.
+func (l *log) lacksTxnState() bool {
+	return l.harm.txnIndex || slices.ContainsFunc(l.lost, func(r contract.OffsetRange) bool {
+		return r.Undecided() || slices.ContainsFunc(l.within(r.From, r.To), (*batch).transactional)
+	})
 }
 
 func (w *world) beginRepair(l *log, offset record.Offset) {
@@ -126,7 +133,7 @@ func (w *world) repaired(l *log) {
 		}
 	}
 	l.lost = left
-	l.harm.repaired = l.harm.repaired || r.from <= l.harm.hit.From && l.harm.hit.To <= r.to && !l.harm.txnIndex
+	l.harm.repaired = l.harm.repaired || r.from <= l.harm.hit.From && l.harm.hit.To <= r.to
 }
 
 // copyAgain empties a corrupt log, and checks what can be salvaged from the files that this sets aside.

@@ -63,11 +63,12 @@ func (w *world) start(withFaults bool) {
 	all := slices.Concat(found.Logs, found.Missing)
 	for _, f := range all {
 		w.Logf("  %v", printedEvent{&contract.Event{Kind: contract.EvOpened, Stream: f.Stream, Opened: f.Opened}})
-		if l := w.logOf(f.Stream); l == nil || l.phase == deleted {
-			w.Fatalf("recovery has found the deleted log %v", f.Stream)
-		}
-		if w.refused = f.Opened.Damage != ""; w.refused && w.damage.mayRefuse {
+		l := w.logOf(f.Stream)
+		if w.refused = w.damage.mayRefuse && (f.Opened.Damage != "" || l == nil && len(found.Missing) > 0); w.refused {
 			return
+		}
+		if l == nil || l.phase == deleted {
+			w.Fatalf("recovery has found the deleted log %v", f.Stream)
 		}
 		w.p.router.Found(f.Stream, f.Opened.Dir)
 	}
@@ -144,7 +145,7 @@ func (w *world) recovered(l *log, o *contract.Opened) {
 	if !w.faults.lostCache {
 		promised = max(promised, l.inFile)
 	}
-	promised = l.afterUndetectableLoss(promised)
+	promised = l.afterUndetectableLoss(promised, o)
 	emptying := l.cut != nil && l.cut.All
 	switch {
 	case o.LogEnd < promised:
@@ -178,7 +179,7 @@ func (w *world) chooseHistory(l *log, o *contract.Opened, emptying bool) {
 	candidates := append([]history{l.history}, l.former...)
 	var errs []error
 	for _, h := range candidates {
-		if o.LogStart == o.LogEnd && (emptying || o.LogStart > h.end || len(o.Segments) == 0) {
+		if len(o.Segments) == 0 || o.Segments[0].Base == o.LogEnd && (emptying || o.LogStart > h.end) {
 			h, l.mayForget = history{origin: o.LogStart, inherited: o.Producers, end: o.LogEnd}, o.LogEnd
 			l.minStart, l.cleanedTo = min(l.minStart, o.LogStart), 0
 		}

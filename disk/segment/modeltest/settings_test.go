@@ -40,6 +40,7 @@ var actions = []action{
 	{(*world).tick, 2, false},
 	{(*world).limitSpace, 1, false},
 	{(*world).settleAndCheck, 3, false},
+	{(*world).removeJournal, 1, false},
 	{(*world).crash, 2, false},
 	{(*world).shutDown, 1, false},
 	{(*world).armFault, 3, false},
