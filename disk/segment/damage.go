@@ -324,10 +324,10 @@ func (r *recovery) search(sc *batchscan.Scanner, pos int64, budget *int64) (int6
 		if r.plausible(w, sc.End-pos) {
 			b, err := sc.Batch(pos)
 			var f batchscan.Flaw
-			if err == nil {
+			if err == nil && !batchscan.HasZeroedOffset(sc, pos, &b, r.log.next) {
 				return pos, &b, nil
 			}
-			if !errors.As(err, &f) {
+			if err != nil && !errors.As(err, &f) {
 				return pos, nil, err
 			}
 			if *budget -= int64(b.Size); *budget < 0 {

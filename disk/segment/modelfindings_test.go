@@ -8,6 +8,8 @@ import (
 	"odradek/core/contract"
 	"odradek/core/producer"
 	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
 	"odradek/disk/vfs/memory"
 )
@@ -119,6 +121,28 @@ func TestProducersOutliveAnInterruptedDeletion(t *testing.T) {
 		reached, m.disk.Before = m.disk.Ops() >= stopAt, nil
 		if m.restart(); len(m.opened.Producers) != 1 {
 			t.Fatalf("operation %d: producer 1 is forgotten: %s", stop, printOpened(m.opened))
+		}
+	}
+}
+
+// The zeros end within the base offset of the second batch, which then looks like the first.
+func TestZeroedSectorMovesNoBatch(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		m := newMarkerLog(t, "")
+		first := build(spec{n: 1, pid: -1, pad: 434})
+		if first.Size != batchscan.Sector-8 {
+			t.Fatalf("the first batch has %d bytes", first.Size)
+		}
+		m.dir.writeAll([]contract.DiskOp{m.append(first), m.append(build(spec{n: 1, pid: -1})),
+			{Kind: contract.DiskRoll, Stream: sid("a"), Base: 2, State: m.state()}})
+		check(t, m.disk.Corrupt("orders-0/"+formats.LogName(0), 0, make([]byte, batchscan.Sector)))
+		if restarts {
+			m.restart()
+		}
+		v, _ := m.dir.View(sid("a"))
+		got := v.LocateIntact(contract.LocatePartition{Limit: 1, MaxBytes: 1000}, 1000, true, nil)
+		if len(got.Extents) > 0 {
+			t.Errorf("restart: %t: offset 0 is served from %+v", restarts, got.Extents)
 		}
 	}
 }

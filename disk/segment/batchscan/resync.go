@@ -90,6 +90,9 @@ func Resync(sc *Scanner, previous, at, end Place) (int64, error) {
 		if err != nil {
 			return 0, err
 		}
+		if HasZeroedOffset(sc, at, &b, last+1) {
+			continue
+		}
 		next := at + int64(b.Size)
 		if next == knownEnd || next == sc.End {
 			return at, nil
@@ -99,6 +102,22 @@ func Resync(sc *Scanner, previous, at, end Place) (int64, error) {
 		}
 	}
 	return knownEnd, nil
+}
+
+// HasZeroedOffset reports whether a sector of zeros may have changed the base offset of b, a batch with a valid CRC
+// that follows corrupt bytes. lost is the first offset that those bytes had.
+func HasZeroedOffset(sc *Scanner, pos int64, b *record.Batch, lost record.Offset) bool {
+	edge := (pos/Sector + 1) * Sector
+	if edge-pos >= record.LogOverhead {
+		return false
+	}
+	const evidence = 2 * record.LogOverhead
+	w, err := sc.Window(edge-evidence, evidence)
+	if err != nil || len(bytes.TrimLeft(w[:evidence], "\x00")) > 0 {
+		return false
+	}
+	successor, err := sc.Header(pos + int64(b.Size))
+	return b.BaseOffset == lost || err == nil && successor.BaseOffset != b.NextOffset()
 }
 
 // resyncMax limits how many bytes Resync searches after an invalid header.
