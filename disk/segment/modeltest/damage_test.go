@@ -50,8 +50,7 @@ func (w *world) damageAtRest() {
 		return
 	}
 	defer w.withoutFaults()()
-	if w.oneIn(3) {
-		w.damageCopies()
+	if !w.oneIn(3) && w.damageCopies(true) || w.oneIn(5) && w.damageCopies(false) {
 		return
 	}
 	w.damageFile(pick(w.rng, flipBit, flipBit, changeByte, zeroSector, garble, unreadable, shorten, remove), "")
@@ -119,17 +118,31 @@ func (w *world) damageFile(e effect, suffix string) {
 	w.inflict(x)
 }
 
-// damageCopies changes the same byte in some or all copies of one acknowledged batch.
-func (w *world) damageCopies() {
-	if len(w.logs) == 0 {
-		return
+// damageCopies changes the same byte in some or all copies of one acknowledged batch. With inJournal, it takes a batch
+// that a journal with several batches has, often the first. It reports whether it has found one.
+func (w *world) damageCopies(inJournal bool) bool {
+	type candidate struct {
+		log   *log
+		batch *batch
+		at    int // in the journal
 	}
-	l := pick(w.rng, w.logs...)
-	batches := l.within(l.start, l.durable)
-	if l.phase != open || len(batches) == 0 {
-		return
+	var found []candidate
+	for _, l := range w.logs {
+		journal, _ := w.disk.Peek(w.root(l.dir) + segment.JournalPath)
+		for _, b := range l.within(l.start, l.durable) {
+			if at := bytes.Index(journal, b.Data); l.phase == open && (at >= 0 || !inJournal) {
+				found = append(found, candidate{l, b, at})
+			}
+		}
 	}
-	b := pick(w.rng, batches[max(len(batches)-pick(w.rng, 4, 100), 0):]...)
+	if len(found) < 3 {
+		return false
+	}
+	c := pick(w.rng, found...)
+	if inJournal && w.oneIn(2) {
+		c = slices.MinFunc(found, func(a, b candidate) int { return a.at - b.at })
+	}
+	l, b := c.log, c.batch
 	at, all, e := w.rng.Int64N(int64(b.Size)), !w.oneIn(4), pick(w.rng, flipBit, changeByte, changeByte)
 	for _, x := range w.files() {
 		data, _ := w.disk.Peek(x.path)
@@ -141,6 +154,7 @@ func (w *world) damageCopies() {
 			}
 		}
 	}
+	return true
 }
 
 func (w *world) inflict(x wound) {

@@ -2,6 +2,7 @@ package modeltest
 
 import (
 	"fmt"
+	"os"
 	"strings"
 
 	"odradek/core/stream"
@@ -21,18 +22,15 @@ func (w *world) format() {
 }
 
 func (w *world) mount(dir stream.DirID) vfs.FS {
-	fs := subtree{w.disk.Mount(), w.root(dir), w.dirs == 1}
-	if w.hardLinks {
-		return linkingSubtree{fs}
-	}
-	return fs
+	return subtree{w.disk.Mount(), w.root(dir), w.dirs == 1, w.hardLinks}
 }
 
 // subtree is a directory of the simulated disk as a file system.
 type subtree struct {
 	*memory.FS
-	root     string
-	syncsAll bool // otherwise, SyncAll would hide a missing sync in another log directory
+	root      string
+	syncsAll  bool // otherwise, SyncAll would hide a missing sync in another log directory
+	hardLinks bool
 }
 
 func (s subtree) at(path string) string { return strings.TrimSuffix(s.root+path, "/") }
@@ -47,6 +45,9 @@ func (s subtree) SyncDir(path string) error            { return s.FS.SyncDir(s.a
 func (s subtree) Rename(from, to string) error         { return s.FS.Rename(s.at(from), s.at(to)) }
 func (s subtree) SyncsAll() bool                       { return s.syncsAll }
 
-type linkingSubtree struct{ subtree }
-
-func (s linkingSubtree) Link(from, to string) error { return s.HardLink(s.at(from), s.at(to)) }
+func (s subtree) Link(from, to string) error {
+	if !s.hardLinks {
+		return os.ErrPermission
+	}
+	return s.HardLink(s.at(from), s.at(to))
+}

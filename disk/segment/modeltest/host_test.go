@@ -74,6 +74,7 @@ func (w *world) issue(l *log, op contract.DiskOp) {
 	w.Logf("%v: %v", l, printedOp{&op})
 	w.generated.ops[op.Kind] = true
 	l.inFlight++
+	l.voidsEntries = l.voidsEntries || op.Kind == contract.DiskTruncate || op.Kind == contract.DiskMove
 	w.route(op)
 }
 

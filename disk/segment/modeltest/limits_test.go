@@ -70,6 +70,9 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 		w.damage.mayRefuse = true // These files cannot always be rebuilt.
 	}
 	for _, l := range w.logs {
+		if name == formats.StreamsFile { // limit 8: a log that seems to have moved may regain deleted records
+			l.minStart = 0
+		}
 		if name == contract.RecoveryPointCheckpoint || name == contract.HighWatermarkCheckpoint {
 			l.floor = 0
 		}
@@ -86,16 +89,23 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 func (w *world) expectSegmentDamage(x wound, data []byte, base record.Offset) bool {
 	hit, field := offsetsAt(x, data, base)
 	owners := w.owners(x)
+	isCompacted := slices.ContainsFunc(owners, func(l *log) bool { return l.compacted })
 	// Limit 2: no CRC covers the leader epoch, nor a base offset that moves into a gap.
-	if field == "epoch" || field == "offset" && slices.ContainsFunc(owners, func(l *log) bool { return l.compacted }) {
+	if field == "epoch" || field == "offset" && isCompacted {
 		return false
 	}
-	isLast := true
+	isLast, hasLabel := true, false
 	names, _ := w.disk.Names(path.Dir(x.path))
 	for _, name := range names {
 		if next, ok := formats.ParseLog(name); ok && next > base {
 			hit.To, isLast = min(hit.To, next), false
 		}
+		label, ok := formats.ParseLabel(name)
+		hasLabel = hasLabel || ok && label.Base == base && label.Size != formats.ActiveSize
+	}
+	// Limit 9: without its label, the missing end of a segment looks like compaction.
+	if isCompacted && !isLast && !hasLabel && (x.effect == remove || x.effect == shorten) {
+		return false
 	}
 	for _, l := range owners {
 		l.harm.add(l, hit.From, hit.To)
@@ -140,9 +150,9 @@ func (w *world) isUndetectableInJournal(x wound) bool {
 			return true
 		}
 	}
-	data, _ := w.disk.Peek(x.path)
 	oldest := int64(records[0].Slot) * part
-	return int64(len(data)) > (journal.MinParts-1)*part && x.end > oldest && x.start < oldest+part
+	parts := slices.CompactFunc(records, func(a, b journal.Record) bool { return a.Slot == b.Slot })
+	return len(parts) >= journal.MinParts && x.end > oldest && x.start < oldest+part
 }
 
 func (w *world) warned(warning segment.Warning) {
@@ -150,6 +160,7 @@ func (w *world) warned(warning segment.Warning) {
 	if strings.Contains(warning.Message, "journal is corrupt") && !w.damage.applied {
 		w.Fatalf("an intact journal is reported as corrupt")
 	}
+	w.damage.reported = w.damage.reported || w.damage.journal && strings.Contains(warning.Hint, "records may be lost")
 }
 
 // acceptJournalDamage withdraws the promises that depended on a damaged journal, if the node has reported the loss.
@@ -159,26 +170,25 @@ func (w *world) acceptJournalDamage() {
 		return
 	}
 	d.journal = false
-	isReported := len(w.p.dirs[d.journalDir].KeptJournals()) > 0
+	isReported := d.reported || len(w.p.dirs[d.journalDir].KeptJournals()) > 0
 	for _, l := range w.logs {
 		switch {
 		case l.dir != d.journalDir || !isReported && !d.undetectable:
-		case d.only == nil || d.undetectable:
+		case l.voidsEntries && (d.only == nil || d.undetectable): // The lost record may be the one that invalidates earlier entries.
+			w.refused = true
+		case d.only == nil || d.only == l || d.undetectable:
 			l.harm.add(l, 0, endless)
 			l.durable, l.inFile = min(l.durable, l.floor), 0
-		case d.only == l:
-			l.durable, l.inFile = min(l.durable, l.harm.hit.From), 0
 		}
 	}
 }
 
 // acceptInterruptedTruncation implements limits 5 and 6 for a crash during a truncation.
 func (l *log) acceptInterruptedTruncation() {
-	switch {
-	case l.cut == nil:
-	case l.cut.All: // The snapshots are removed first.
+	if l.cut != nil && l.cut.All { // The snapshots are removed first.
 		l.mayForget = max(l.mayForget, l.maxStart)
-	case l.cut.To < l.cleanedTo: // The last batch may follow a gap, and then counts as corrupt.
+	}
+	if l.cut != nil && l.cut.To < l.cleanedTo { // The last batch may follow a gap, and then counts as corrupt.
 		l.harm.add(l, 0, endless)
 	}
 }
@@ -190,8 +200,10 @@ func (l *log) mayLackInState(offset record.Offset) bool {
 		len(b) > 0 && b[0].headerMayGo
 }
 
-// mayLackEpoch reports whether the first batch of the epoch of b may be lost.
-func (l *log) mayLackEpoch(b *batch) bool { return l.harm.touches(b.BaseOffset, b.NextOffset()) }
+// mayLackEpoch reports whether recovery may be unable to read the epoch of a batch.
+func (l *log) mayLackEpoch(b *batch) bool {
+	return b.headerMayGo || l.harm.touches(b.BaseOffset, b.NextOffset())
+}
 
 // mayHideTimestamp reports whether a lookup by time may skip a batch.
 func (l *log) mayHideTimestamp(b *batch) bool { return l.harm.touches(b.BaseOffset, b.NextOffset()) }

@@ -127,6 +127,8 @@ type log struct {
 	mayForget record.Offset
 	harm      harm
 	changed   bool // since the last check
+	// voidsEntries is set once a truncation, a move or a deletion has invalidated entries with its ID in a journal.
+	voidsEntries bool
 
 	core        stream.Log
 	generation  stream.Generation

@@ -19,7 +19,7 @@ func (w *world) create(*log) {
 		case other.phase < deleting, w.p.move.of(other), other.phase == deleting && other.dir != l.dir:
 			return
 		case other.phase == deleted && other.returns && w.oneIn(2): // a replica is assigned to this broker again
-			l.id, w.logs[i] = other.id, &log{phase: deleted}
+			l.id, l.voidsEntries, w.logs[i] = other.id, true, &log{phase: deleted}
 		}
 	}
 	w.storeCheckpoints(nil) // The entries of an earlier log with this name must not apply to the new one.

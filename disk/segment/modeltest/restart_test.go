@@ -44,7 +44,7 @@ func (w *world) shutDown(*log) {
 
 // start starts a process, and compares what it recovers with the model.
 func (w *world) start(withFaults bool) {
-	if w.faults.synced && w.oneIn(w.damageOdds) {
+	if w.faults.synced && w.serial > 10 && w.oneIn(w.damageOdds) {
 		w.damageAtRest()
 	}
 	if w.faults.left = 0; withFaults && w.starts > 0 && w.oneIn(4) {
@@ -59,7 +59,9 @@ func (w *world) start(withFaults bool) {
 		}
 		w.crash(nil)
 	}
-	w.acceptJournalDamage()
+	if w.acceptJournalDamage(); w.refused {
+		return
+	}
 	all := slices.Concat(found.Logs, found.Missing)
 	for _, f := range all {
 		w.Logf("  %v", printedEvent{&contract.Event{Kind: contract.EvOpened, Stream: f.Stream, Opened: f.Opened}})

@@ -74,7 +74,7 @@ func drawSettings(rng *rand.Rand) settings {
 	s.options = segment.Options{
 		IndexInterval: int64(index.Interval), IndexBytes: int64(index.Bytes),
 		SealAbove: pick[int64](rng, 1, 300, 0), SyncAllAbove: pick(rng, 1, 0), FillStep: pick[int64](rng, 0, 2000),
-		JournalPart: pick[int64](rng, -1, 350, 1500, 1500, 5000, 8192), JournalLeast: pick(rng, 1, 1, 2),
+		JournalPart: pick[int64](rng, -1, 350, 1500, 5000, 5000, 8192), JournalLeast: pick(rng, 1, 1, 2),
 		JournalPerLog: pick[int64](rng, 1, 1000), OverlapCommits: rng.IntN(3) > 0,
 		MaxUnsyncedFiles: pick(rng, 0, 0, 2), Limits: pick[limit.Scale](rng, 0, 7, 9, 14, 20),
 	}
@@ -86,6 +86,10 @@ func drawSettings(rng *rand.Rand) settings {
 			BlockSize: 2048}
 	}
 	keeps := pick(rng, 1, 2, 3)
+	if rng.IntN(6) == 0 { // Many records are durable only in the journal when it is damaged.
+		s.options.JournalPart, s.options.JournalLeast, s.roll.Bytes = pick[int64](rng, 5000, 8192), 1, 1<<20
+		s.syncShare, s.damageOdds, s.hostSteps, s.valueBytes, keeps = 4, 1, 40, 10, 1
+	}
 	for _, a := range actions {
 		if a.essential || rng.IntN(4) < keeps {
 			s.weights = append(s.weights, a.weight*pick(rng, 1, 1, 3))

@@ -30,7 +30,7 @@ type world struct {
 	serial  int // makes IDs and values unique
 	faults  faults
 	damage  damage
-	refused bool // the node or a log stays offline because of damage, which ends the case
+	refused bool // damage keeps a log offline or makes it unpredictable, which ends the case
 }
 
 func run(t reporter, s script, g *generated) {
