@@ -2,6 +2,7 @@ package modeltest
 
 import (
 	"errors"
+	"slices"
 
 	"odradek/disk/segment/internal/journal"
 	"odradek/disk/vfs"
@@ -46,7 +47,7 @@ func (w *world) beforeFileOperation(op memory.Op) error {
 		return nil
 	}
 	// A crash before a read equals one before the next change, so most reads do not count.
-	isRead := op.Kind == memory.OpRead || op.Kind == memory.OpSize || op.Kind == memory.OpList || op.Kind == memory.OpOpen
+	isRead := slices.Contains([]memory.OpKind{memory.OpRead, memory.OpSize, memory.OpList, memory.OpOpen}, op.Kind)
 	if isRead && (f.kind == crashFault || op.N%4 > 0) {
 		return nil
 	}

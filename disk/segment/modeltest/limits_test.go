@@ -174,8 +174,8 @@ func (w *world) acceptJournalDamage() {
 	for _, l := range w.logs {
 		switch {
 		case l.dir != d.journalDir || !isReported && !d.undetectable:
-		case l.voidsEntries && (d.only == nil || d.undetectable): // The lost record may be the one that invalidates earlier entries.
-			w.refused = true
+		case l.voidsEntries && (d.only == nil || d.undetectable):
+			w.refused = true // The lost record may be the one that invalidates earlier entries.
 		case d.only == nil || d.only == l || d.undetectable:
 			l.harm.add(l, 0, endless)
 			l.durable, l.inFile = min(l.durable, l.floor), 0
@@ -205,7 +205,7 @@ func (l *log) mayLackEpoch(b *batch) bool {
 	return b.headerMayGo || l.harm.touches(b.BaseOffset, b.NextOffset())
 }
 
-// mayHideTimestamp reports whether a lookup by time may skip a batch.
+// mayHideTimestamp reports whether a lookup by time may skip a batch (limit 10).
 func (l *log) mayHideTimestamp(b *batch) bool { return l.harm.touches(b.BaseOffset, b.NextOffset()) }
 
 // justifyLoss fails unless damage explains a range that the disk reports as lost.

@@ -101,5 +101,6 @@ func (l *log) explains(got, want producer.Entry) bool {
 	if want.Open && l.mayLackInState(want.TxnFirst) || got.Open && got.TxnFirst < min(l.origin, l.mayForget) {
 		return true
 	}
-	return got.Open == want.Open && got.TxnFirst == want.TxnFirst || l.harm.touches(max(got.TxnFirst, want.TxnFirst), l.end)
+	isSameTxn := got.Open == want.Open && got.TxnFirst == want.TxnFirst
+	return isSameTxn || l.harm.touches(max(got.TxnFirst, want.TxnFirst), l.end)
 }
