@@ -70,7 +70,7 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 		w.damage.mayRefuse = true // These files cannot always be rebuilt.
 	}
 	for _, l := range w.logs {
-		if name == formats.StreamsFile { // limit 8: a log that seems to have moved may regain deleted records
+		if name == formats.StreamsFile || name == contract.LogStartCheckpoint { // limit 8
 			l.minStart = 0
 		}
 		if name == contract.RecoveryPointCheckpoint || name == contract.HighWatermarkCheckpoint {

@@ -128,7 +128,8 @@ type log struct {
 	harm      harm
 	changed   bool // since the last check
 	// voidsEntries is set once a truncation, a move or a deletion has invalidated entries with its ID in a journal.
-	voidsEntries bool
+	voidsEntries  bool
+	hasFilesAside bool // of an earlier history
 
 	core        stream.Log
 	generation  stream.Generation

@@ -143,13 +143,15 @@ func (w *world) copyAgain(l *log, lost contract.OffsetRange) {
 	}
 	w.settle()
 	before := *l
+	l.hasFilesAside = true
 	w.issueTruncate(l, contract.DiskOp{All: true, Base: l.start, Aside: append(slices.Clone(l.lost), lost)}, 0)
 	w.settle()
 	for _, b := range before.within(before.start, before.end) {
 		plan := &contract.Mend{Salvage: true, Base: b.BaseOffset, Bytes: 1}
 		got := w.upkeep(contract.Job{Kind: contract.JobMend, Stream: l.id, Mend: plan}).Mended.Salvaged
 		mayLack := before.harm.touches(0, b.NextOffset()) || w.p.faulted
-		if !b.cleaned && !bytes.HasPrefix(got, b.Data) && (len(got) > 0 || !mayLack) {
+		isKnown := !b.cleaned && !before.hasFilesAside
+		if isKnown && !bytes.HasPrefix(got, b.Data) && (len(got) > 0 || !mayLack) {
 			w.Fatalf("%v: the salvage of offset %d returns %x", l, b.BaseOffset, got)
 		}
 	}

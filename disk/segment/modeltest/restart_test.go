@@ -102,6 +102,7 @@ func (w *world) recoverDirs() (segment.Recovered, error) {
 	for id := range stream.DirID(w.dirs) {
 		d := segment.OpenDirWith(w.mount(id), id, options)
 		d.OnWarning(w.warned)
+		delete(w.stored, w.root(id)+contract.LogStartCheckpoint) // Recovery can add entries.
 		if w.starts%2 == 0 {
 			d.SpreadWrites(1, func(n int, do func(int)) {
 				for _, i := range w.rng.Perm(n) {
