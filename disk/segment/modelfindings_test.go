@@ -146,3 +146,28 @@ func TestZeroedSectorMovesNoBatch(t *testing.T) {
 		}
 	}
 }
+
+func TestRemovedActiveSegmentExposesNoAbortedRecords(t *testing.T) {
+	m := newMarkerLog(t, "plain d1 roll a1 point")
+	check(t, m.disk.Unlink("orders-0/"+formats.LogName(2)))
+	for range 2 {
+		if m.restart(); m.outcomes() != ".?x" {
+			t.Fatalf("the outcomes are %q, want an undecided transaction", m.outcomes())
+		}
+	}
+}
+
+// The recovery point is at the base of a segment without a checkpoint there, as after a truncation.
+func TestProducersOutliveALoweredRecoveryPoint(t *testing.T) {
+	m := newMarkerLog(t, "d1 roll plain")
+	m.store(contract.RecoveryPointCheckpoint, 1)
+	m.disk.Crash()
+	m.dir = openDir(m.disk.Mount())
+	_, err := recoverAll(m.dir)
+	check(t, err)
+	m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("a"), To: 1}})
+	m.disk.PowerLoss(memory.NothingReaches)
+	if m.restart(); len(m.opened.Producers) != 1 {
+		t.Errorf("producer 1 is forgotten: %s", printOpened(m.opened))
+	}
+}

@@ -148,6 +148,9 @@ func (r *recovery) run(names []string) error {
 	if err != nil {
 		return err
 	}
+	if r.log.next < r.from && !r.distrusts && hasLostAborts(names, bases) {
+		return fmt.Errorf("%w: a segment with aborted transactions is missing", errState)
+	}
 	if end := r.log.next; end < r.floor {
 		r.lose(r.floor, fmt.Sprintf("the log ends at offset %d, but offsets below %d had been synced to disk",
 			r.log.next, r.floor))
@@ -534,7 +537,9 @@ func (r *recovery) dropStrayState(names []string) error {
 			}
 		}
 		l.snapshots = append(l.snapshots, at)
-		if (at > r.point || at != r.from) && !slices.Contains(l.unsynced, name) {
+		// A truncation can lower the recovery point to an offset whose snapshot only a later roll writes, unsynced.
+		mayBeOfRoll := !r.clean && slices.ContainsFunc(l.segs, func(s segment) bool { return s.base == at })
+		if (at > r.point || at != r.from || mayBeOfRoll) && !slices.Contains(l.unsynced, name) {
 			l.unsynced = append(l.unsynced, name)
 		}
 	}
