@@ -219,3 +219,13 @@ func offsetsAt(x wound, data []byte, base record.Offset) (hit contract.OffsetRan
 	}
 	return hit, field
 }
+
+// isInEpoch reports whether a position of a journal is in the leader epoch of a batch.
+func isInEpoch(journal []byte, at int64) bool {
+	for pos := max(at-15, 0); pos <= at-12; pos++ {
+		if it := record.StoredBatches(journal[pos:]); it.Next() && it.Batch.CheckCRC() == nil {
+			return true
+		}
+	}
+	return false
+}

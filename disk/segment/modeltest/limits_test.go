@@ -62,6 +62,9 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 	case isSegment:
 		return w.expectSegmentDamage(x, data, base)
 	case strings.HasSuffix(x.path, segment.JournalPath) || name == segment.JournalLink:
+		if x.effect == changeByte && isInEpoch(data, x.start) { // limit 2
+			return false
+		}
 		w.damage.undetectable = w.damage.undetectable || !w.damage.journal && w.isUndetectableInJournal(x)
 		w.damage.mayRefuse = x.effect == remove // The operator must restore it from its hard link.
 		w.damage.journal, w.damage.journalDir = true, x.dir

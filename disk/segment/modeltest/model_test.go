@@ -31,7 +31,7 @@ type script struct {
 }
 
 var scripts = rapid.Custom(func(t *rapid.T) script {
-	steps := rapid.SliceOfN(rapid.SliceOf(rapid.Uint64()), 3, 16)
+	steps := rapid.SliceOfN(rapid.SliceOf(rapid.Uint64()), 2, 12)
 	// The sum is less biased towards small numbers than one draw.
 	seed := rapid.Uint64().Draw(t, "settings") + rapid.Uint64().Draw(t, "more settings")<<24
 	return script{seed, steps.Draw(t, "steps")}

@@ -54,7 +54,9 @@ func (w *world) start(withFaults bool) {
 	found, err := w.recoverDirs()
 	if err != nil {
 		w.Logf("recovery fails: %v", err)
-		if w.refused = !w.p.faulted; w.refused && !w.damage.mayRefuse {
+		// An interrupted start can leave only the journal's link, which then proves that a damaged log lacks records.
+		provesLoss := w.damage.applied && errors.Is(err, segment.ErrJournalRemoved)
+		if w.refused = !w.p.faulted; w.refused && !w.damage.mayRefuse && !provesLoss {
 			w.Fatalf("recovery fails without a cause: %v", err)
 		}
 		w.crash(nil)
@@ -125,6 +127,11 @@ func (w *world) recoverDirs() (segment.Recovered, error) {
 // resume issues what the core does after a start.
 func (w *world) resume(futures []contract.Future) {
 	for _, l := range w.logs {
+		if slices.ContainsFunc(l.lost, contract.OffsetRange.Undecided) { // The next recovery must scan it again.
+			resume := w.withoutFaults()
+			w.storeCheckpoints(nil)
+			resume()
+		}
 		if l.phase == deleting {
 			w.issue(l, contract.DiskOp{Kind: contract.DiskDelete, All: true, Returns: l.returns})
 		} else if l.phase == open {
