@@ -21,6 +21,11 @@ func (w *world) query(l *log) {
 		Committed: w.oneIn(2)}
 	q.From = w.between(l.start, l.written-1)
 	q.From, q.Limit = l.readable(q.From, pick(w.rng, l.written, w.between(q.From+1, l.written)))
+	for offset := q.From; offset < q.Limit; offset++ {
+		if l.entryAt(offset) == nil { // Recovery has skipped these offsets after a corrupt log end.
+			q.Limit = offset
+		}
+	}
 	if q.From >= q.Limit {
 		return
 	}
