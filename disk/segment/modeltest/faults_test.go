@@ -59,6 +59,7 @@ func (w *world) beforeFileOperation(op memory.Op) error {
 		w.crash(nil)
 	}
 	w.p.faulted = true
+	w.mayLoseCheckpoint(op.Path)
 	return w.fail(op)
 }
 
