@@ -171,3 +171,13 @@ func TestProducersOutliveALoweredRecoveryPoint(t *testing.T) {
 		t.Errorf("producer 1 is forgotten: %s", printOpened(m.opened))
 	}
 }
+
+func TestTruncationReplaysNoLostBatch(t *testing.T) {
+	m := newMarkerLog(t, "d1 plain")
+	m.corrupt(0, flipByte(49)) // in the producer ID
+	m.restart()
+	m.dir.logs[sid("a")].files.snapshots = nil
+	if ev := m.truncate(m.end); ev.Opened == nil || len(ev.Opened.Producers) > 0 {
+		t.Errorf("%s, want no producer", printEvent(&ev))
+	}
+}

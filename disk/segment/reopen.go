@@ -87,9 +87,12 @@ func (r *recovery) headers(s *segment) error {
 	}
 	for pos < int64(s.size) {
 		b, err := sc.Header(pos)
+		i := slices.IndexFunc(s.leaps, func(x leap) bool { return int64(x.pos) > pos })
+		if err == nil && i >= 0 { // The header of a lost batch may parse, and still be wrong.
+			b, err = sc.Batch(pos)
+		}
 		var f batchscan.Flaw
 		if errors.As(err, &f) {
-			i := slices.IndexFunc(s.leaps, func(x leap) bool { return int64(x.pos) > pos })
 			if i < 0 {
 				return locate(path, pos, err)
 			}

@@ -111,7 +111,8 @@ type log struct {
 	history
 	// former has the histories that a power loss may bring back, because nothing was synced since a recovery replaced
 	// them.
-	former []history
+	former      []history
+	formerStart record.Offset // the maxStart that applies to them
 	// cut is the truncation in progress. The history changes when it completes.
 	cut *contract.DiskOp
 

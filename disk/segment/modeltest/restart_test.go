@@ -157,6 +157,10 @@ func (w *world) recovered(l *log, o *contract.Opened) {
 	}
 	promised = l.afterUndetectableLoss(promised, o)
 	emptying := l.cut != nil && l.cut.All
+	if len(l.former) > 0 {
+		l.maxStart = max(l.maxStart, l.formerStart)
+	}
+	l.formerStart = l.maxStart
 	switch {
 	case o.LogEnd < promised:
 		w.Fatalf("%v ends at %d, but %d was promised", l, o.LogEnd, promised)
