@@ -151,6 +151,10 @@ func (r *recovery) goOn() error {
 	}
 	l.segs = append(l.segs, newSegment(l.next, file))
 	r.kept = append(r.kept, keptIndex{})
+	// Only this snapshot keeps the producers once the earlier segments are deleted.
+	if err := r.renewSnapshot(l.next); err != nil {
+		return err
+	}
 	return r.writer.fs.SyncDir(l.folder)
 }
 
@@ -320,10 +324,10 @@ func (r *recovery) search(sc *batchscan.Scanner, pos int64, budget *int64) (int6
 		if r.plausible(w, sc.End-pos) {
 			b, err := sc.Batch(pos)
 			var f batchscan.Flaw
-			if err == nil {
+			if err == nil && !batchscan.HasZeroedOffset(sc, pos, &b, r.log.next) {
 				return pos, &b, nil
 			}
-			if !errors.As(err, &f) {
+			if err != nil && !errors.As(err, &f) {
 				return pos, nil, err
 			}
 			if *budget -= int64(b.Size); *budget < 0 {
