@@ -19,6 +19,7 @@ var traceFiles = flag.Bool("trace-files", false, "print each file operation amon
 func TestMain(m *testing.M) {
 	if os.Getenv("RAPID_CHECKS") == "" {
 		_ = flag.Set("rapid.checks", "500") // The command line is parsed later, and overrides this.
+		_ = flag.Set("rapid.seed", "1")     // Each run has the same cases. scripts/properties tries new ones.
 	}
 	debug.SetGCPercent(1000) // Cases leave much garbage and keep almost nothing.
 	os.Exit(m.Run())
