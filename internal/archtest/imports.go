@@ -43,6 +43,7 @@ var extraImports = map[string][]string{
 	"clientlib/odradektest":   {"internal/services/registry"},
 	"internal/admin/commands": {"sim", "linearizability"},
 	"internal/admin/demo":     {"linearizability"},
+	"sim/planted":             {"internal/testkit/generated"}, // The product does not link sim/planted.
 
 	"clientlib/odradektest/control":        {"linearizability"},
 	"clientlib/odradektest/internal/sweep": {"linearizability", "internal/admin/cli/recordcmd"},

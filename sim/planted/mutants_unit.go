@@ -20,7 +20,8 @@ import (
 // them. A test first runs with all active at once, because most tests detect none.
 
 // testedPackages are the patterns of the packages whose tests count.
-var testedPackages = []string{"./core/...", "./disk/...", "./internal/services/mirroring", "./internal/services/healing"}
+var testedPackages = []string{"./core/...", "./disk/...", "./internal/services/mirroring",
+	"./internal/services/healing"}
 
 // testTimeout ends a test that hangs with all mutants.
 const testTimeout = time.Minute
@@ -91,7 +92,8 @@ func (t *tree) buildTests(ctx context.Context, mutants map[int]*mutant) (tests [
 			return nil, fmt.Errorf("listing the tests of %s: %w", dir, err)
 		}
 		for name := range strings.FieldsSeq(string(names)) {
-			if i := slices.IndexFunc(kinds, func(k generated.Test) bool { return k.Dir == dir && k.Name == name }); i >= 0 {
+			i := slices.IndexFunc(kinds, func(k generated.Test) bool { return k.Dir == dir && k.Name == name })
+			if i >= 0 {
 				tests = append(tests, goTest{kinds[i], imports})
 			} else {
 				others = append(others, goTest{generated.Test{Dir: dir, Name: name}, imports})
@@ -139,13 +141,15 @@ func (s *mutantSweep) passes(ctx context.Context, t *tree, test goTest, ids []in
 	defer stop()
 	cmd := exec.CommandContext(running, t.testBinary(test.Dir), "-test.failfast", "-test.run=^"+test.Name+"$")
 	if test.Kind == generated.Property {
-		cmd.Args = slices.Concat(cmd.Args, test.Flags(1, s.f.cases), []string{"-rapid.shrinktime=0", "-rapid.nofailfile"})
+		cmd.Args = slices.Concat(cmd.Args, test.Flags(1, s.f.cases),
+			[]string{"-rapid.shrinktime=0", "-rapid.nofailfile"})
 	}
 	var active []string
 	for _, id := range ids {
 		active = append(active, strconv.Itoa(id))
 	}
-	cmd.Dir, cmd.Env = filepath.Join(t.root, test.Dir), append(os.Environ(), mutantVariable+"="+strings.Join(active, ","))
+	cmd.Dir = filepath.Join(t.root, test.Dir)
+	cmd.Env = append(os.Environ(), mutantVariable+"="+strings.Join(active, ","))
 	if cmd.Start() != nil {
 		return ctx.Err() != nil
 	}

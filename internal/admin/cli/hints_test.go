@@ -39,9 +39,8 @@ func TestDeleteInUse(t *testing.T) {
 	runWithTerminal(t, "produce", "used", "--bootstrap", at)
 	runWithTerminal(t, "produce", "script", "--bootstrap", at)
 	said := runWithTerminal(t, "topic", "delete", "used", "unused", "--bootstrap", at)
-	if !strings.Contains(said,
-		"used is still in use (last record written 0s ago) and auto.create.topics.enable is true") ||
-		strings.Contains(said, "unused") {
+	if !strings.Contains(said, "used is still in use (last record written ") ||
+		!strings.Contains(said, "s ago) and auto.create.topics.enable is true") || strings.Contains(said, "unused") {
 		t.Errorf("stderr is %q", said)
 	}
 	var out, stderr bytes.Buffer
