@@ -473,6 +473,9 @@ func (r *recovery) settleIndexes(names []string) error {
 func (r *recovery) keep() {
 	l := r.log
 	l.names = l.names || l.next > r.point || len(l.segs) > 0 && l.last().base == l.next
+	if len(l.segs) == 0 && !r.clean { // The process may have removed the last segment without a sync.
+		l.names = true
+	}
 	for i := range l.segs {
 		if s := &l.segs[i]; s.next > r.point || i == len(l.segs)-1 {
 			l.markDirty(s.file)
