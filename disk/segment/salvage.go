@@ -104,11 +104,16 @@ func (u *Upkeep) salvageFile(v *View, names []string, name string, base, from re
 	return batches
 }
 
-// isFollowed reports whether a batch header or a kept segment continues at the position of a reader, or after it.
+// isFollowed reports whether the data after the position of a reader confirms its offset. That is the next batch
+// header, or else the name of the next kept segment. Any later segment could match a corrupt offset by chance.
 func isFollowed(w *segmentReader, names []string) bool {
-	b, err := batchscan.New(w.s.file, w.path, int64(w.s.size), record.HeaderSize).Header(w.pos)
-	return err == nil && b.BaseOffset >= w.next || slices.ContainsFunc(names, func(name string) bool {
-		base, ok := keptSegmentBase(name)
-		return ok && base == w.next
-	})
+	if b, err := batchscan.New(w.s.file, w.path, int64(w.s.size), record.HeaderSize).Header(w.pos); err == nil {
+		return b.BaseOffset >= w.next
+	}
+	for _, name := range names { // sorted
+		if base, ok := keptSegmentBase(name); ok && base > w.s.base {
+			return base == w.next
+		}
+	}
+	return false
 }
