@@ -102,7 +102,9 @@ func (d *Dir) Folders() ([]Folder, error) {
 // readMarks reads the checkpoint files. A corrupt one counts as missing. The start files then provide the log start
 // offsets, and the other files only say what need not be read again, and what must be there. Those of a directory that
 // Kafka left without a clean shutdown are not used, because Kafka syncs less than they say here.
-func (d *Dir) readMarks() error {
+//
+// Any other error ends the recovery. The file may be intact, and without it corruption can look like a torn write.
+func (d *Dir) readMarks() (failed error) {
 	var err error
 	d.marks.starts, err = d.readCheckpoint(contract.LogStartCheckpoint)
 	if errors.As(err, new(corrupt)) {
@@ -111,14 +113,21 @@ func (d *Dir) readMarks() error {
 		return err
 	}
 	d.startFiles = mergeOffsets(d.marks.starts)
+	read := func(name string) map[string]record.Offset {
+		offsets, err := d.readCheckpoint(name)
+		if err != nil && !errors.As(err, new(corrupt)) {
+			failed = errors.Join(failed, err)
+		}
+		return offsets
+	}
 	if d.list.known || d.clean {
-		d.marks.points, _ = d.readCheckpoint(contract.RecoveryPointCheckpoint)
+		d.marks.points = read(contract.RecoveryPointCheckpoint)
 	}
-	d.marks.cleaned, _ = d.readCheckpoint(contract.CleanerCheckpoint)
+	d.marks.cleaned = read(contract.CleanerCheckpoint)
 	if d.list.known {
-		d.marks.watermarks, _ = d.readCheckpoint(contract.HighWatermarkCheckpoint)
+		d.marks.watermarks = read(contract.HighWatermarkCheckpoint)
 	}
-	return nil
+	return failed
 }
 
 // readCheckpoint reads a text checkpoint, by folder. It returns nil for a missing or empty one.

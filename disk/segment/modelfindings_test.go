@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -179,5 +180,52 @@ func TestTruncationReplaysNoLostBatch(t *testing.T) {
 	m.dir.logs[sid("a")].files.snapshots = nil
 	if ev := m.truncate(m.end); ev.Opened == nil || len(ev.Opened.Producers) > 0 {
 		t.Errorf("%s, want no producer", printEvent(&ev))
+	}
+}
+
+func TestSyncedEmptyLogRegainsNoSegment(t *testing.T) {
+	m := newMarkerLog(t, "plain")
+	m.store(contract.HighWatermarkCheckpoint, 0)
+	check(t, m.disk.Mount().Remove("orders-0/"+formats.LogName(0))) // as a truncation does before its sync
+	m.disk.Crash()
+	m.dir = openDir(m.disk.Mount())
+	_, err := recoverAll(m.dir)
+	check(t, err)
+	m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskSync, Stream: sid("a")}})
+	m.dir.syncAll()
+	m.disk.PowerLoss(memory.NothingReaches)
+	if m.restart(); m.opened.LogEnd != 0 {
+		t.Errorf("the segment is back: %s", printOpened(m.opened))
+	}
+}
+
+// The corrupt base offset makes the batch end where a later segment begins.
+func TestSalvageMovesNoBatch(t *testing.T) {
+	m := newMarkerLog(t, "plain roll plain plain roll plain")
+	m.corrupt(0, func(p []byte) { p[7] = 2 })
+	m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: sid("a"), All: true,
+		Aside: []contract.OffsetRange{{From: 0, To: 1}}}})
+	v, _ := m.dir.View(sid("a"))
+	if got := NewUpkeep(oneDir{dir: m.dir}).salvage(&v, 0, 1); len(got) > 0 {
+		t.Errorf("the salvage of offset 0 returns %x", got)
+	}
+}
+
+func TestRecoveryReportsAnIOErrorOfACheckpoint(t *testing.T) {
+	errInjected := errors.New("injected error")
+	for _, name := range checkpointFiles {
+		for _, kind := range []memory.OpKind{memory.OpOpen, memory.OpSize, memory.OpSyncData} {
+			m := newMarkerLog(t, "plain point")
+			m.store(name, 1)
+			m.disk.Before = func(op memory.Op) error {
+				if op.Kind == kind && op.Path == name {
+					return errInjected
+				}
+				return nil
+			}
+			if _, err := recoverAll(openDir(m.disk.Mount())); !errors.Is(err, errInjected) {
+				t.Errorf("%s of %s fails, and recovery returns %v", kind, name, err)
+			}
+		}
 	}
 }

@@ -59,7 +59,6 @@ func (w *world) beforeFileOperation(op memory.Op) error {
 		w.crash(nil)
 	}
 	w.p.faulted = true
-	w.mayLoseCheckpoint(op.Path)
 	return w.fail(op)
 }
 

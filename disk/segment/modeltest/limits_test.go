@@ -76,8 +76,10 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 		if name == formats.StreamsFile || name == contract.LogStartCheckpoint { // limit 8
 			l.minStart = 0
 		}
+		if name == contract.RecoveryPointCheckpoint || name == contract.HighWatermarkCheckpoint { // limit 3
+			l.floor = 0
+		}
 	}
-	w.mayLoseCheckpoint(name)
 	for _, l := range w.owners(x) {
 		if strings.Contains(name, formats.SnapshotSuffix) { // limit 5
 			l.mayForget = max(l.mayForget, l.maxStart)
@@ -85,15 +87,6 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 		l.harm.txnIndex = l.harm.txnIndex || strings.Contains(name, formats.TxnIndexSuffix)
 	}
 	return true
-}
-
-// mayLoseCheckpoint extends limit 3: a checkpoint file that is corrupt, or whose read fails, counts as missing.
-func (w *world) mayLoseCheckpoint(file string) {
-	if name := path.Base(file); name == contract.RecoveryPointCheckpoint || name == contract.HighWatermarkCheckpoint {
-		for _, l := range w.logs {
-			l.floor = 0
-		}
-	}
 }
 
 func (w *world) expectSegmentDamage(x wound, data []byte, base record.Offset) bool {
