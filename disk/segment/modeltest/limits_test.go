@@ -1,6 +1,7 @@
 package modeltest
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"path"
@@ -9,8 +10,10 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/errcode"
+	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/disk/segment"
+	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
 	"odradek/disk/vfs/memory"
@@ -113,9 +116,21 @@ func (w *world) expectSegmentDamage(x wound, data []byte, base record.Offset) bo
 	for _, l := range owners {
 		l.harm.add(l, hit.From, hit.To)
 		l.harm.inLastSegment = isLast || l.cut != nil
-		l.harm.looksTorn = x.effect != flipBit && x.effect != changeByte && x.effect != unreadable
+		l.harm.looksTorn = x.effect != flipBit && x.effect != changeByte && x.effect != unreadable ||
+			endsWithZeroSector(data, x.start)
 	}
 	return true
+}
+
+// endsWithZeroSector reports whether the batch at a position of a segment has only zeros in its last sector, apart from
+// the single zero that ends most batches. Any damage to such a batch looks like a lost write (limit 3).
+func endsWithZeroSector(data []byte, at int64) bool {
+	end := int64(0)
+	for it := record.StoredBatches(data); end <= at && it.Next(); {
+		end += int64(it.Batch.Size)
+	}
+	last := data[end-end%batchscan.Sector : end]
+	return end > at && len(last) > 1 && len(bytes.Trim(last, "\x00")) == 0
 }
 
 // afterUndetectableLoss lowers the promised end of a log. Limit 3: above the stored recovery point and high watermark,
@@ -201,6 +216,14 @@ func (l *log) mayLackInState(offset record.Offset) bool {
 	b := l.within(offset, offset+1)
 	return offset < l.mayForget || l.harm.touches(offset, offset+1) || l.isLost(offset, offset+1) ||
 		len(b) > 0 && b[0].headerMayGo
+}
+
+// maySplitTransaction reports whether recovery may have ended a transaction at a lost range, so that its later batches
+// form a new one. The earlier batches are then reported as lost, unless they are deleted (limit 5).
+func (l *log) maySplitTransaction(got, want producer.Entry) bool {
+	isVisible := func(b *batch) bool { return b.ProducerID == want.ID && !l.mayLackInState(b.BaseOffset) }
+	return got.Open && want.Open && want.TxnFirst < l.start && l.harm.touches(want.TxnFirst, got.TxnFirst) &&
+		!slices.ContainsFunc(l.within(l.start, got.TxnFirst), isVisible)
 }
 
 // mayLackEpoch reports whether recovery may be unable to read the epoch of a batch.

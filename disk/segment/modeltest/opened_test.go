@@ -102,5 +102,5 @@ func (l *log) explains(got, want producer.Entry) bool {
 		return true
 	}
 	isSameTxn := got.Open == want.Open && got.TxnFirst == want.TxnFirst
-	return isSameTxn || l.harm.touches(max(got.TxnFirst, want.TxnFirst), l.end)
+	return isSameTxn || l.maySplitTransaction(got, want) || l.harm.touches(max(got.TxnFirst, want.TxnFirst), l.end)
 }
