@@ -100,17 +100,21 @@ func (w *world) expectSegmentDamage(x wound, data []byte, base record.Offset) bo
 	if field == "epoch" || field == "offset" && isCompacted {
 		return false
 	}
-	isLast, hasLabel := true, false
+	isLast, hasLabel, looksDeleted := true, false, x.effect == remove
 	names, _ := w.disk.Names(path.Dir(x.path))
 	for _, name := range names {
-		if next, ok := formats.ParseLog(name); ok && next > base {
-			hit.To, isLast = min(hit.To, next), false
+		if other, ok := formats.ParseLog(name); ok && other > base {
+			hit.To, isLast = min(hit.To, other), false
+		} else if ok && other < base {
+			looksDeleted = false
 		}
 		label, ok := formats.ParseLabel(name)
 		hasLabel = hasLabel || ok && label.Base == base && label.Size != formats.ActiveSize
 	}
-	// Limit 9: without its label, the missing end of a segment looks like compaction.
-	if isCompacted && !isLast && !hasLabel && (x.effect == remove || x.effect == shorten) {
+	// Limit 9: without its label, the missing end of a segment looks like compaction, and a missing first segment like
+	// retention.
+	looksCompacted := isCompacted && (x.effect == remove || x.effect == shorten)
+	if !isLast && !hasLabel && (looksCompacted || looksDeleted) {
 		return false
 	}
 	for _, l := range owners {
