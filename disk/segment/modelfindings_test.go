@@ -229,3 +229,13 @@ func TestRecoveryReportsAnIOErrorOfACheckpoint(t *testing.T) {
 		}
 	}
 }
+
+func TestCorruptOffsetAfterAFetchHidesNoAbort(t *testing.T) {
+	m := newMarkerLog(t, "plain d1 a1 plain")
+	m.corrupt(2, func(p []byte) { p[7] = 0 })
+	v, _ := m.dir.View(sid("a"))
+	q := contract.LocatePartition{Limit: m.end, MaxBytes: int32(m.starts[2]), Committed: true}
+	if got := v.LocateIntact(q, 1000, true, nil); len(got.Aborted) != 1 {
+		t.Errorf("%+v, want the aborted transaction", got)
+	}
+}

@@ -56,7 +56,7 @@ func (v *View) position(s *segment, offset record.Offset) (int64, error) {
 	if offset >= s.next {
 		return int64(s.size), nil
 	}
-	x, err := v.within(s, offset, s.next, 0, true)
+	x, _, err := v.within(s, offset, s.next, 0, true)
 	if err == io.EOF {
 		return int64(s.size), nil
 	} else if err == nil && x.Len == 0 {
@@ -71,7 +71,7 @@ func (v *View) endPosition(s *segment, offset record.Offset) (int64, error) {
 	if err == nil {
 		return pos, nil
 	}
-	x, errBefore := v.within(s, offset-1, offset, 0, true)
+	x, _, errBefore := v.within(s, offset-1, offset, 0, true)
 	if errBefore != nil || x.Len == 0 {
 		return 0, err
 	}

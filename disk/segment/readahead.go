@@ -142,7 +142,7 @@ func (p *Prefetch) Run(views Views) (intact []stream.Extent) {
 		}
 		defer done()
 		// After an error, there are no extents.
-		extents, _ := v.extents(p.query.From, min(p.query.Limit, v.next), int64(p.query.MaxBytes), true)
+		extents, _, _ := v.extents(p.query.From, min(p.query.Limit, v.next), int64(p.query.MaxBytes), true)
 		for _, x := range extents {
 			s := v.segment(v.indexOf(x.Base))
 			end, err := v.intactEnd(s, x, nil)

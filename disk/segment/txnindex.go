@@ -12,7 +12,6 @@ import (
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/internal/badblock"
-	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 )
@@ -286,19 +285,4 @@ search:
 	}
 	stream.SortAborted(found)
 	return found, nil
-}
-
-// endOf returns the base offset of the batch that follows the byte ranges, or limit if that is lower or unknown.
-func (v *View) endOf(extents []stream.Extent, limit record.Offset) record.Offset {
-	x := extents[len(extents)-1]
-	for i := range v.count() {
-		if s := v.segment(i); s.base == x.Base {
-			b, err := batchscan.New(s.file, v.path(s), int64(s.size),
-				record.HeaderSize).Header(int64(x.Pos) + int64(x.Len))
-			if err == nil {
-				return min(limit, b.BaseOffset)
-			}
-		}
-	}
-	return limit
 }

@@ -94,9 +94,10 @@ func (v *View) Locate(q contract.LocatePartition, budget int64, whole bool, code
 	if q.ByTime {
 		err = v.locateTime(q, codec, &out)
 	} else {
-		out.Extents, err = v.extents(q.From, min(q.Limit, v.next), min(int64(q.MaxBytes), budget), whole)
+		var next record.Offset
+		out.Extents, next, err = v.extents(q.From, min(q.Limit, v.next), min(int64(q.MaxBytes), budget), whole)
 		if err == nil && q.Committed && len(out.Extents) > 0 {
-			out.Aborted, err = v.aborted(q.From, v.endOf(out.Extents, q.Limit))
+			out.Aborted, err = v.aborted(q.From, next)
 			if err != nil {
 				out.Lost = v.lostByTxnIndexes(q.From)
 			}
@@ -144,19 +145,20 @@ func codeOf(err error) errcode.Code {
 }
 
 // extents names whole batches from the one that holds from on, below limit, of at most room bytes.
-func (v *View) extents(from, limit record.Offset, room int64, whole bool) ([]stream.Extent, error) {
+// All their offsets are below next.
+func (v *View) extents(from, limit record.Offset, room int64, whole bool) (out []stream.Extent, next record.Offset,
+	_ error) {
 	if from == v.next {
-		return nil, nil
+		return nil, 0, nil
 	}
 	if v.count() == 0 || from < v.segment(0).base || from > v.next {
-		return nil, errRange
+		return nil, 0, errRange
 	}
 	// The last segment whose base is not above from. It may hold nothing from there on, if offsets are missing at its end.
 	i := v.indexOf(from)
-	var out []stream.Extent
 	for ; i < v.count() && (room > 0 || whole); i++ {
 		s := v.segment(i)
-		x, err := v.within(s, from, limit, room, whole)
+		x, end, err := v.within(s, from, limit, room, whole)
 		if err == io.EOF {
 			continue // offsets are missing at its end
 		}
@@ -165,19 +167,19 @@ func (v *View) extents(from, limit record.Offset, room int64, whole bool) ([]str
 			break // who asks for what is there is told
 		}
 		if err != nil {
-			return nil, err
+			return nil, 0, err
 		}
 		if x.Len == 0 {
 			break // the batch does not fit or lies at the limit
 		}
-		out = append(out, x)
+		out, next = append(out, x), max(next, end)
 		room -= int64(x.Len)
 		whole = whole && len(out) <= stream.EmptyBatchesSkipped && v.hasOnlyEmptyBatches(s, x)
 		if x.Pos+stream.Pos(x.Len) < s.size {
 			break
 		}
 	}
-	return out, nil
+	return out, next, nil
 }
 
 func (v *View) hasOnlyEmptyBatches(s *segment, x stream.Extent) bool {
@@ -194,25 +196,28 @@ func (v *View) hasOnlyEmptyBatches(s *segment, x stream.Extent) bool {
 }
 
 // within finds the extent in one segment; Len 0 if its first batch is too much, io.EOF if it holds no batch from there on.
-func (v *View) within(s *segment, from, limit record.Offset, room int64, whole bool) (stream.Extent, error) {
+// It also returns an offset above those of the extent. That does not come from the base offset of the following batch,
+// which nothing verifies.
+func (v *View) within(s *segment, from, limit record.Offset, room int64, whole bool) (stream.Extent,
+	record.Offset, error) {
 	none := stream.Extent{}
 	sc := batchscan.New(s.file, v.path(s), int64(s.size), batchscan.ReaderChunk)
 	begin, err := s.before(sc, from)
 	if err != nil {
-		return none, err
+		return none, 0, err
 	}
 	start, first, leapt, err := find(sc, s, int64(begin), from, func(b *record.Batch) bool { return b.LastOffset() >= from })
 	if err != nil {
-		return none, err
+		return none, 0, err
 	}
 	if leapt && first.BaseOffset > from {
-		return none, locate(sc.Path, start,
+		return none, 0, locate(sc.Path, start,
 			batchscan.Flaw(fmt.Sprintf("the data before offset %d is not a valid record batch",
 				first.BaseOffset)))
 	}
-	end := start + int64(first.Size)
+	end, next := start+int64(first.Size), first.NextOffset()
 	if first.LastOffset() >= limit || int64(first.Size) > room && !whole {
-		return none, nil
+		return none, 0, nil
 	}
 	if whole && room > 0 && first.Size == record.HeaderSize { // A room of 0 asks for exactly one batch.
 		room = max(room, sc.LeastFetch(start))
@@ -221,9 +226,9 @@ func (v *View) within(s *segment, from, limit record.Offset, room int64, whole b
 	room = min(room, int64(s.size)-start, extentMax)
 	if i := s.index.within(stream.Pos(start+room), limit); i >= 0 {
 		if known, err := s.index.vouched(sc, i); err != nil {
-			return none, err
-		} else if _, pos := s.index.entry(i); known && int64(pos) > end {
-			end = int64(pos)
+			return none, 0, err
+		} else if last, pos := s.index.entry(i); known && int64(pos) > end {
+			end, next = int64(pos), max(next, last)
 		}
 	}
 	for {
@@ -236,14 +241,15 @@ func (v *View) within(s *segment, from, limit record.Offset, room int64, whole b
 			break // who asks for what is there is told
 		}
 		if err != nil {
-			return none, err
+			return none, 0, err
 		}
 		if b.LastOffset() >= limit || end+int64(b.Size) > start+room {
 			break
 		}
-		end += int64(b.Size)
+		end, next = end+int64(b.Size), max(next, b.NextOffset())
 	}
-	return stream.Extent{Stream: v.id, Base: s.base, File: s.number, Pos: stream.Pos(start), Len: int32(end - start)}, nil
+	x := stream.Extent{Stream: v.id, Base: s.base, File: s.number, Pos: stream.Pos(start), Len: int32(end - start)}
+	return x, next, nil
 }
 
 // before returns a batch boundary at or before the batch that holds offset, with nothing between that recovery found damaged.
@@ -346,7 +352,7 @@ func gap(sc *batchscan.Scanner, s *segment, walked, pos int64, b *record.Batch) 
 // Load returns whole batches from offset from on, at most maxBytes unless the first is larger, each with its CRC checked. Empty: the end. The bytes
 // are the caller's.
 func (v *View) Load(from record.Offset, maxBytes int64) contract.Loaded {
-	extents, err := v.extents(from, v.next, maxBytes, true)
+	extents, _, err := v.extents(from, v.next, maxBytes, true)
 	if err != nil {
 		return contract.Loaded{Err: codeOf(err)}
 	}
