@@ -64,6 +64,11 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 	switch {
 	case isSegment:
 		return w.expectSegmentDamage(x, data, base)
+	case strings.HasSuffix(name, formats.TxnIndexSuffix):
+		base, _ = formats.ParseLog(strings.TrimSuffix(name, formats.TxnIndexSuffix) + formats.LogSuffix)
+		if _, next, hasLabel := w.placeOf(x, base); next != endless && !hasLabel { // limit 9
+			return false
+		}
 	case strings.HasSuffix(x.path, segment.JournalPath) || name == segment.JournalLink:
 		if x.effect == changeByte && isInEpoch(data, x.start) { // limit 2
 			return false
@@ -100,21 +105,12 @@ func (w *world) expectSegmentDamage(x wound, data []byte, base record.Offset) bo
 	if field == "epoch" || field == "offset" && isCompacted {
 		return false
 	}
-	isLast, hasLabel, looksDeleted := true, false, x.effect == remove
-	names, _ := w.disk.Names(path.Dir(x.path))
-	for _, name := range names {
-		if other, ok := formats.ParseLog(name); ok && other > base {
-			hit.To, isLast = min(hit.To, other), false
-		} else if ok && other < base {
-			looksDeleted = false
-		}
-		label, ok := formats.ParseLabel(name)
-		hasLabel = hasLabel || ok && label.Base == base && label.Size != formats.ActiveSize
-	}
+	isFirst, next, hasLabel := w.placeOf(x, base)
+	isLast := next == endless
+	hit.To = min(hit.To, next)
 	// Limit 9: without its label, the missing end of a segment looks like compaction, and a missing first segment like
 	// retention.
-	looksCompacted := isCompacted && (x.effect == remove || x.effect == shorten)
-	if !isLast && !hasLabel && (looksCompacted || looksDeleted) {
+	if !isLast && !hasLabel && (isCompacted && x.effect == shorten || (isCompacted || isFirst) && x.effect == remove) {
 		return false
 	}
 	for _, l := range owners {
@@ -124,6 +120,22 @@ func (w *world) expectSegmentDamage(x wound, data []byte, base record.Offset) bo
 			endsWithZeroSector(data, x.start)
 	}
 	return true
+}
+
+// placeOf describes a segment in the directory of a wound. next is the base offset of the following one, or endless.
+func (w *world) placeOf(x wound, base record.Offset) (isFirst bool, next record.Offset, hasLabel bool) {
+	isFirst, next = true, endless
+	names, _ := w.disk.Names(path.Dir(x.path))
+	for _, name := range names {
+		if other, ok := formats.ParseLog(name); ok && other > base {
+			next = min(next, other)
+		} else if ok && other < base {
+			isFirst = false
+		}
+		label, ok := formats.ParseLabel(name)
+		hasLabel = hasLabel || ok && label.Base == base && label.Size != formats.ActiveSize
+	}
+	return isFirst, next, hasLabel
 }
 
 // endsWithZeroSector reports whether the batch at a position of a segment has only zeros in its last sector, apart from
