@@ -97,9 +97,11 @@ func (w *world) between(low, high record.Offset) record.Offset {
 	return low + record.Offset(w.rng.Int64N(int64(high-low)+1))
 }
 
+// newUUID repeats the serial number, because recovery takes two IDs that differ in one bit for the same one.
 func (w *world) newUUID() record.UUID {
 	w.serial++
-	return record.UUID{0: 0xaa, 14: byte(w.serial >> 8), 15: byte(w.serial)}
+	high, low := byte(w.serial>>8), byte(w.serial)
+	return record.UUID{0: 0xaa, 10: high, 11: low, 14: high, 15: low}
 }
 
 func (w *world) must(err error) {
