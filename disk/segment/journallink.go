@@ -71,8 +71,8 @@ func (d *Dir) removeJournalFiles(hasLink bool) error {
 	return d.fs.SyncDir("")
 }
 
-// warnIfJournalLost is called if journal.Sentinel still exists after the replay, which means that both the journal and
-// its link were removed. It ignores a non-empty file, which is StreamsFile's temporary file of the same name.
+// warnIfJournalLost is called if neither the journal nor its link exists. journal.Sentinel then shows that both were
+// removed. It ignores a non-empty file, which is StreamsFile's temporary file of the same name.
 func (d *Dir) warnIfJournalLost() {
 	if text, err := readSmall(d.fs, journal.Sentinel, false); err == nil && len(text) == 0 {
 		d.warn(journalRemovedWarning())

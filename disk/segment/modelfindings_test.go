@@ -239,3 +239,12 @@ func TestCorruptOffsetAfterAFetchHidesNoAbort(t *testing.T) {
 		t.Errorf("%+v, want the aborted transaction", got)
 	}
 }
+
+func TestRemovedJournalIsReportedIfItsDirectoryRemains(t *testing.T) {
+	d := newRealDir(t, withFileCache)
+	d.losePower()
+	d.sh("rm " + journal.File + " " + journal.Link)
+	_, err := d.restart()
+	check(t, err)
+	d.wantWarning("may be lost")
+}

@@ -165,7 +165,11 @@ func touchDurably(fs vfs.FS, folder, name string) error {
 // removeTraces removes the journal of the last process, its guards and its run file, and unfinished lists.
 func (r *replay) removeTraces() (err error) {
 	has := func(name string) bool { return slices.Contains(r.names, name) }
-	guarded := has(JournalGuard) || len(r.plans) > 0 && r.plans[0].Origin != startup.Kept && r.plans[0].Guarded
+	hasCurrent := len(r.plans) > 0 && r.plans[0].Origin != startup.Kept
+	guarded := has(JournalGuard) || hasCurrent && r.plans[0].Guarded
+	if !guarded && has(journal.Folder) && hasCurrent && r.plans[0].Path == "" {
+		r.dirs[0].warnIfJournalLost() // The sentinel is about to be removed.
+	}
 	if guarded || has(journal.Folder) || has(journal.Link) {
 		err = r.dirs[0].removeJournal(has(journal.Link) || has(journal.Sentinel), guarded)
 	}
