@@ -127,6 +127,17 @@ func (c *Contents) EachPart(visit func([]Entry) error) error {
 	}
 	read := c.partReader()
 	for i, r := range c.Records {
+		for _, slot := range c.slotsBefore(i) {
+			part, err := read(slot)
+			if err == nil {
+				salvage(part, r.Seq-1, add)
+				err = visit(entries)
+				entries = entries[:0]
+			}
+			if err != nil {
+				return err
+			}
+		}
 		part, err := read(r.Slot)
 		if err == nil {
 			err = c.visitRecord(i, part, add)
@@ -140,6 +151,19 @@ func (c *Contents) EachPart(visit func([]Entry) error) error {
 		}
 	}
 	return nil
+}
+
+// slotsBefore returns the slots in which the missing predecessor of record i may be the only record.
+func (c *Contents) slotsBefore(i int) (slots []int) {
+	if r := &c.Records[i]; !c.Corrupt || r.At > 0 || i > 0 && c.Records[i-1].Seq+1 == r.Seq {
+		return nil
+	}
+	for slot := range len(c.bounds) - 1 {
+		if !slices.ContainsFunc(c.Records, func(r Record) bool { return r.Slot == slot }) {
+			slots = append(slots, slot)
+		}
+	}
+	return slots
 }
 
 // visitRecord visits the entries of record i, and those of a corrupt neighbor in its part.
