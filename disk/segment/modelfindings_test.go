@@ -12,6 +12,7 @@ import (
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
+	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
 
@@ -249,25 +250,33 @@ func TestRemovedJournalIsReportedIfItsDirectoryRemains(t *testing.T) {
 	d.wantWarning("may be lost")
 }
 
-func TestCorruptRecordAloneInItsPartCostsOnlyItsBatch(t *testing.T) {
-	disk := memory.New()
-	options := withTails(Options{FillStep: 1, JournalPart: 4096}, 1<<20)
-	d := OpenDirWith(disk.Mount(), 0, options)
-	_, err := recoverAll(d)
-	check(t, err)
-	appendRound(d, 0, 1, "a", "b")
-	for offset := record.Offset(1); offset < 4; offset++ {
-		for _, topic := range []string{"a", "b"} {
-			d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: sid(topic), Sync: true, Deferrable: true,
-				Batch: build(spec{base: offset, n: 1, pid: -1, pad: 1200})}})
+// The first record is corrupt, and is alone in its part. A power loss may keep the size of a segment without its data.
+func TestCorruptFirstRecordCostsOnlyItsBatch(t *testing.T) {
+	for _, zeros := range []int{0, 5000} {
+		disk := memory.New()
+		options := withTails(Options{FillStep: 1, JournalPart: 4096}, 1<<20)
+		d := OpenDirWith(disk.Mount(), 0, options)
+		_, err := recoverAll(d)
+		check(t, err)
+		appendRound(d, 0, 1, "a", "b")
+		for offset := record.Offset(1); offset < 4; offset++ {
+			for _, topic := range []string{"a", "b"} {
+				d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: sid(topic), Sync: true,
+					Deferrable: true, Batch: build(spec{base: offset, n: 1, pid: -1, pad: 1200})}})
+			}
+			d.syncAll()
 		}
-		d.syncAll()
-	}
-	disk.Crash()
-	check(t, disk.Corrupt(journal.File, 500, []byte("rot")))
-	logs, err := recoverAll(OpenDirWith(disk.Mount(), 0, options))
-	check(t, err)
-	if a, b := logs[0], logs[1]; len(a.Lost) != 1 || len(b.Lost) > 0 || b.LogEnd != 4 {
-		t.Errorf("%s and %s, want a loss only in the first", printOpened(a), printOpened(b))
+		disk.Crash()
+		check(t, disk.Corrupt(journal.File, 500, []byte("rot")))
+		d = OpenDirWith(disk.Mount(), 0, options)
+		check(t, d.onFile("b-0/"+formats.LogName(0), func(file vfs.File) error {
+			size, err := file.Size()
+			return errors.Join(err, writeWhole(file, make([]byte, zeros), size))
+		}))
+		logs, err := recoverAll(d)
+		check(t, err)
+		if a, b := logs[0], logs[1]; len(a.Lost) != 1 || len(b.Lost) > 0 || b.LogEnd != 4 {
+			t.Errorf("%d zeros: %s and %s, want a loss only in the first", zeros, printOpened(a), printOpened(b))
+		}
 	}
 }

@@ -1,11 +1,13 @@
 package segment
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 
 	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
 	"odradek/disk/segment/internal/startup"
@@ -121,7 +123,8 @@ func (s *restoredSegment) accepts(e *journal.Entry) bool {
 	if e.Trust == journal.Certain {
 		return true
 	}
-	if e.Trust == journal.Salvaged && e.Pos != s.end && e.Pos != s.size {
+	isDetached := e.Trust == journal.Salvaged && e.Pos != s.end && e.Pos != s.size
+	if isDetached && (e.Pos < 0 || e.Pos > s.size) {
 		return false
 	}
 	found := make([]byte, len(e.Bytes))
@@ -130,6 +133,20 @@ func (s *restoredSegment) accepts(e *journal.Entry) bool {
 		if b != 0 && b != e.Bytes[i] {
 			return false
 		}
+	}
+	// The file can be longer than its batches, because of preallocation or a lost write.
+	return !isDetached || !bytes.Equal(found[:n], e.Bytes) && s.hasBatchesUpTo(e.Pos)
+}
+
+// hasBatchesUpTo reports whether the batch headers of the segment lead to a position. It may read most of the file.
+func (s *restoredSegment) hasBatchesUpTo(end int64) bool {
+	sc := batchscan.New(s.file, s.SegmentPath(), end, batchscan.ReaderChunk)
+	for pos := int64(0); pos < end; {
+		b, err := sc.Header(pos)
+		if err != nil {
+			return false
+		}
+		pos += int64(b.Size)
 	}
 	return true
 }
