@@ -68,7 +68,9 @@ func (w *world) start(withFaults bool) {
 	for _, f := range all {
 		w.Logf("  %v", printedEvent{&contract.Event{Kind: contract.EvOpened, Stream: f.Stream, Opened: f.Opened}})
 		l := w.logOf(f.Stream)
-		if w.refused = w.damage.mayRefuse && (f.Opened.Damage != "" || l == nil && len(found.Missing) > 0); w.refused {
+		// A corrupt partition.metadata can name another topic. Nothing contradicts it after an interrupted creation.
+		isRenamed := l == nil && (len(found.Missing) > 0 || len(f.Opened.Segments) == 0)
+		if w.refused = w.damage.mayRefuse && (f.Opened.Damage != "" || isRenamed); w.refused {
 			return
 		}
 		if l == nil || l.phase == deleted {
