@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"odradek/core/contract"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment"
 	"odradek/disk/segment/tail"
@@ -179,6 +180,7 @@ func (w *world) recovered(l *log, o *contract.Opened) {
 		}
 	}
 	w.chooseHistory(l, o, emptying)
+	l.doubtLostBatches(promised)
 	l.reopen(o)
 	l.phase, l.cut, l.syncedTo, l.epoch = open, nil, 0, l.epoch+1
 	l.durable, l.maxStart = min(l.durable, l.end), min(max(l.maxStart, l.start), l.end)
@@ -189,6 +191,19 @@ func (w *world) recovered(l *log, o *contract.Opened) {
 	l.checkpoints = checkpoints{start: min(l.checkpoints.start, l.start), point: l.intactEnd(o.RecoveryPoint),
 		watermark: min(o.HighWatermark, l.checkpoints.watermark), cleaned: o.Cleaned}
 	w.check(l)
+}
+
+// doubtLostBatches handles the lost batches that may never have been written. If a power loss undoes the damage, they
+// leave a gap, which is no loss in a compacted log.
+func (l *log) doubtLostBatches(promised record.Offset) {
+	for _, b := range l.within(promised, l.end) {
+		if l.compacted && l.isLost(b.BaseOffset, b.NextOffset()) {
+			b.cleaned, b.headerMayGo = true, true
+			for i := range b.entries {
+				b.entries[i].mayGo = true
+			}
+		}
+	}
 }
 
 func (w *world) chooseHistory(l *log, o *contract.Opened, emptying bool) {
