@@ -161,6 +161,9 @@ func (l *log) afterUndetectableLoss(promised record.Offset, o *contract.Opened) 
 			l.minStart = 0
 		}
 		return min(promised, l.floor)
+	case h.hit.From <= l.cleanedTo && l.cleanedTo > 0 && o.LogEnd < h.hit.From: // limit 6
+		h.add(l, 0, endless)
+		return min(promised, l.floor)
 	default:
 		return min(promised, max(l.floor, h.hit.From))
 	}
