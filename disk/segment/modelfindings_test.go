@@ -280,3 +280,14 @@ func TestCorruptFirstRecordCostsOnlyItsBatch(t *testing.T) {
 		}
 	}
 }
+
+// The corrupt header claims the offsets of the batches that follow it.
+func TestLookupByTimeSkipsNoIntactBatch(t *testing.T) {
+	m := newMarkerLog(t, "plain d1 c1 c2 c3 c4")
+	m.corrupt(0, func(p []byte) { p[26] = 2 })
+	v, _ := m.dir.View(sid("a"))
+	q := contract.LocatePartition{From: 1, Limit: m.end, ByTime: true, Timestamp: 1000}
+	if got := v.Locate(q, 1000, true, nil); got.Offset != 2 {
+		t.Errorf("%+v, want offset 2", got)
+	}
+}

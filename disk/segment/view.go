@@ -306,6 +306,9 @@ func find(sc *batchscan.Scanner, s *segment, pos int64, from record.Offset, is f
 			if next == 0 {
 				return pos, b, leapt, locate(sc.Path, pos, err)
 			}
+			if next <= pos { // The previous batch is the corrupt one, so its last offset may be wrong.
+				last = walked.Last
+			}
 			pos, leapt, walked = next, true, batchscan.Place{Pos: -1, Last: last}
 			continue
 		}
