@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
+	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
 
@@ -179,5 +181,113 @@ func TestTruncationReplaysNoLostBatch(t *testing.T) {
 	m.dir.logs[sid("a")].files.snapshots = nil
 	if ev := m.truncate(m.end); ev.Opened == nil || len(ev.Opened.Producers) > 0 {
 		t.Errorf("%s, want no producer", printEvent(&ev))
+	}
+}
+
+func TestSyncedEmptyLogRegainsNoSegment(t *testing.T) {
+	m := newMarkerLog(t, "plain")
+	m.store(contract.HighWatermarkCheckpoint, 0)
+	check(t, m.disk.Mount().Remove("orders-0/"+formats.LogName(0))) // as a truncation does before its sync
+	m.disk.Crash()
+	m.dir = openDir(m.disk.Mount())
+	_, err := recoverAll(m.dir)
+	check(t, err)
+	m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskSync, Stream: sid("a")}})
+	m.dir.syncAll()
+	m.disk.PowerLoss(memory.NothingReaches)
+	if m.restart(); m.opened.LogEnd != 0 {
+		t.Errorf("the segment is back: %s", printOpened(m.opened))
+	}
+}
+
+// The corrupt base offset makes the batch end where a later segment begins.
+func TestSalvageMovesNoBatch(t *testing.T) {
+	m := newMarkerLog(t, "plain roll plain plain roll plain")
+	m.corrupt(0, func(p []byte) { p[7] = 2 })
+	m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: sid("a"), All: true,
+		Aside: []contract.OffsetRange{{From: 0, To: 1}}}})
+	v, _ := m.dir.View(sid("a"))
+	if got := NewUpkeep(oneDir{dir: m.dir}).salvage(&v, 0, 1); len(got) > 0 {
+		t.Errorf("the salvage of offset 0 returns %x", got)
+	}
+}
+
+func TestRecoveryReportsAnIOErrorOfACheckpoint(t *testing.T) {
+	errInjected := errors.New("injected error")
+	for _, name := range checkpointFiles {
+		for _, kind := range []memory.OpKind{memory.OpOpen, memory.OpSize, memory.OpSyncData} {
+			m := newMarkerLog(t, "plain point")
+			m.store(name, 1)
+			m.disk.Before = func(op memory.Op) error {
+				if op.Kind == kind && op.Path == name {
+					return errInjected
+				}
+				return nil
+			}
+			if _, err := recoverAll(openDir(m.disk.Mount())); !errors.Is(err, errInjected) {
+				t.Errorf("%s of %s fails, and recovery returns %v", kind, name, err)
+			}
+		}
+	}
+}
+
+func TestCorruptOffsetAfterAFetchHidesNoAbort(t *testing.T) {
+	m := newMarkerLog(t, "plain d1 a1 plain")
+	m.corrupt(2, func(p []byte) { p[7] = 0 })
+	v, _ := m.dir.View(sid("a"))
+	q := contract.LocatePartition{Limit: m.end, MaxBytes: int32(m.starts[2]), Committed: true}
+	if got := v.LocateIntact(q, 1000, true, nil); len(got.Aborted) != 1 {
+		t.Errorf("%+v, want the aborted transaction", got)
+	}
+}
+
+func TestRemovedJournalIsReportedIfItsDirectoryRemains(t *testing.T) {
+	d := newRealDir(t, withFileCache)
+	d.losePower()
+	d.sh("rm " + journal.File + " " + journal.Link)
+	_, err := d.restart()
+	check(t, err)
+	d.wantWarning("may be lost")
+}
+
+// The first record is corrupt, and is alone in its part. A power loss may keep the size of a segment without its data.
+func TestCorruptFirstRecordCostsOnlyItsBatch(t *testing.T) {
+	for _, zeros := range []int{0, 5000} {
+		disk := memory.New()
+		options := withTails(Options{FillStep: 1, JournalPart: 4096}, 1<<20)
+		d := OpenDirWith(disk.Mount(), 0, options)
+		_, err := recoverAll(d)
+		check(t, err)
+		appendRound(d, 0, 1, "a", "b")
+		for offset := record.Offset(1); offset < 4; offset++ {
+			for _, topic := range []string{"a", "b"} {
+				d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: sid(topic), Sync: true,
+					Deferrable: true, Batch: build(spec{base: offset, n: 1, pid: -1, pad: 1200})}})
+			}
+			d.syncAll()
+		}
+		disk.Crash()
+		check(t, disk.Corrupt(journal.File, 500, []byte("rot")))
+		d = OpenDirWith(disk.Mount(), 0, options)
+		check(t, d.onFile("b-0/"+formats.LogName(0), func(file vfs.File) error {
+			size, err := file.Size()
+			return errors.Join(err, writeWhole(file, make([]byte, zeros), size))
+		}))
+		logs, err := recoverAll(d)
+		check(t, err)
+		if a, b := logs[0], logs[1]; len(a.Lost) != 1 || len(b.Lost) > 0 || b.LogEnd != 4 {
+			t.Errorf("%d zeros: %s and %s, want a loss only in the first", zeros, printOpened(a), printOpened(b))
+		}
+	}
+}
+
+// The corrupt header claims the offsets of the batches that follow it.
+func TestLookupByTimeSkipsNoIntactBatch(t *testing.T) {
+	m := newMarkerLog(t, "plain d1 c1 c2 c3 c4")
+	m.corrupt(0, func(p []byte) { p[26] = 2 })
+	v, _ := m.dir.View(sid("a"))
+	q := contract.LocatePartition{From: 1, Limit: m.end, ByTime: true, Timestamp: 1000}
+	if got := v.Locate(q, 1000, true, nil); got.Offset != 2 {
+		t.Errorf("%+v, want offset 2", got)
 	}
 }

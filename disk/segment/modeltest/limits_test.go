@@ -1,6 +1,7 @@
 package modeltest
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"path"
@@ -9,8 +10,10 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/errcode"
+	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/disk/segment"
+	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
 	"odradek/disk/vfs/memory"
@@ -61,6 +64,11 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 	switch {
 	case isSegment:
 		return w.expectSegmentDamage(x, data, base)
+	case strings.HasSuffix(name, formats.TxnIndexSuffix):
+		base, _ = formats.ParseLog(strings.TrimSuffix(name, formats.TxnIndexSuffix) + formats.LogSuffix)
+		if _, next, hasLabel := w.placeOf(x, base); next != endless && !hasLabel { // limit 9
+			return false
+		}
 	case strings.HasSuffix(x.path, segment.JournalPath) || name == segment.JournalLink:
 		if x.effect == changeByte && isInEpoch(data, x.start) { // limit 2
 			return false
@@ -76,8 +84,10 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 		if name == formats.StreamsFile || name == contract.LogStartCheckpoint { // limit 8
 			l.minStart = 0
 		}
+		if name == contract.RecoveryPointCheckpoint || name == contract.HighWatermarkCheckpoint { // limit 3
+			l.floor = 0
+		}
 	}
-	w.mayLoseCheckpoint(name)
 	for _, l := range w.owners(x) {
 		if strings.Contains(name, formats.SnapshotSuffix) { // limit 5
 			l.mayForget = max(l.mayForget, l.maxStart)
@@ -85,15 +95,6 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 		l.harm.txnIndex = l.harm.txnIndex || strings.Contains(name, formats.TxnIndexSuffix)
 	}
 	return true
-}
-
-// mayLoseCheckpoint extends limit 3: a checkpoint file that is corrupt, or whose read fails, counts as missing.
-func (w *world) mayLoseCheckpoint(file string) {
-	if name := path.Base(file); name == contract.RecoveryPointCheckpoint || name == contract.HighWatermarkCheckpoint {
-		for _, l := range w.logs {
-			l.floor = 0
-		}
-	}
 }
 
 func (w *world) expectSegmentDamage(x wound, data []byte, base record.Offset) bool {
@@ -104,25 +105,48 @@ func (w *world) expectSegmentDamage(x wound, data []byte, base record.Offset) bo
 	if field == "epoch" || field == "offset" && isCompacted {
 		return false
 	}
-	isLast, hasLabel := true, false
-	names, _ := w.disk.Names(path.Dir(x.path))
-	for _, name := range names {
-		if next, ok := formats.ParseLog(name); ok && next > base {
-			hit.To, isLast = min(hit.To, next), false
-		}
-		label, ok := formats.ParseLabel(name)
-		hasLabel = hasLabel || ok && label.Base == base && label.Size != formats.ActiveSize
-	}
-	// Limit 9: without its label, the missing end of a segment looks like compaction.
-	if isCompacted && !isLast && !hasLabel && (x.effect == remove || x.effect == shorten) {
+	isFirst, next, hasLabel := w.placeOf(x, base)
+	isLast := next == endless
+	hit.To = min(hit.To, next)
+	// Limit 9: without its label, the missing end of a segment looks like compaction, and a missing first segment like
+	// retention.
+	if !isLast && !hasLabel && (isCompacted && x.effect == shorten || (isCompacted || isFirst) && x.effect == remove) {
 		return false
 	}
 	for _, l := range owners {
 		l.harm.add(l, hit.From, hit.To)
 		l.harm.inLastSegment = isLast || l.cut != nil
-		l.harm.looksTorn = x.effect != flipBit && x.effect != changeByte && x.effect != unreadable
+		l.harm.looksTorn = x.effect != flipBit && x.effect != changeByte && x.effect != unreadable ||
+			endsWithZeroSector(data, x.start)
 	}
 	return true
+}
+
+// placeOf describes a segment in the directory of a wound. next is the base offset of the following one, or endless.
+func (w *world) placeOf(x wound, base record.Offset) (isFirst bool, next record.Offset, hasLabel bool) {
+	isFirst, next = true, endless
+	names, _ := w.disk.Names(path.Dir(x.path))
+	for _, name := range names {
+		if other, ok := formats.ParseLog(name); ok && other > base {
+			next = min(next, other)
+		} else if ok && other < base {
+			isFirst = false
+		}
+		label, ok := formats.ParseLabel(name)
+		hasLabel = hasLabel || ok && label.Base == base && label.Size != formats.ActiveSize
+	}
+	return isFirst, next, hasLabel
+}
+
+// endsWithZeroSector reports whether the batch at a position of a segment has only zeros in its last sector, apart from
+// the single zero that ends most batches. Any damage to such a batch looks like a lost write (limit 3).
+func endsWithZeroSector(data []byte, at int64) bool {
+	end := int64(0)
+	for it := record.StoredBatches(data); end <= at && it.Next(); {
+		end += int64(it.Batch.Size)
+	}
+	last := data[end-end%batchscan.Sector : end]
+	return end > at && len(last) > 1 && len(bytes.Trim(last, "\x00")) == 0
 }
 
 // afterUndetectableLoss lowers the promised end of a log. Limit 3: above the stored recovery point and high watermark,
@@ -136,6 +160,9 @@ func (l *log) afterUndetectableLoss(promised record.Offset, o *contract.Opened) 
 		if l.maxStart = max(l.maxStart, o.LogEnd); l.minStart != l.checkpoints.start {
 			l.minStart = 0
 		}
+		return min(promised, l.floor)
+	case h.hit.From <= l.cleanedTo && l.cleanedTo > 0 && o.LogEnd < h.hit.From: // limit 6
+		h.add(l, 0, endless)
 		return min(promised, l.floor)
 	default:
 		return min(promised, max(l.floor, h.hit.From))
@@ -208,6 +235,14 @@ func (l *log) mayLackInState(offset record.Offset) bool {
 	b := l.within(offset, offset+1)
 	return offset < l.mayForget || l.harm.touches(offset, offset+1) || l.isLost(offset, offset+1) ||
 		len(b) > 0 && b[0].headerMayGo
+}
+
+// maySplitTransaction reports whether recovery may have ended a transaction at a lost range, so that its later batches
+// form a new one. The earlier batches are then reported as lost, unless they are deleted (limit 5).
+func (l *log) maySplitTransaction(got, want producer.Entry) bool {
+	isVisible := func(b *batch) bool { return b.ProducerID == want.ID && !l.mayLackInState(b.BaseOffset) }
+	return got.Open && want.Open && want.TxnFirst < l.start && l.harm.touches(want.TxnFirst, got.TxnFirst) &&
+		!slices.ContainsFunc(l.within(l.start, got.TxnFirst), isVisible)
 }
 
 // mayLackEpoch reports whether recovery may be unable to read the epoch of a batch.
