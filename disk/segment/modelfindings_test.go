@@ -2,6 +2,7 @@ package segment
 
 import (
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -110,20 +111,38 @@ func TestLoadRejectsACorruptBaseOffset(t *testing.T) {
 }
 
 func TestProducersOutliveAnInterruptedDeletion(t *testing.T) {
-	for stop, reached := 1, true; reached; stop++ {
-		m := newMarkerLog(t, "d1 roll plain roll plain roll plain")
-		stopAt := m.disk.Ops() + stop
-		m.disk.Before = func(op memory.Op) error {
-			if op.N == stopAt {
-				m.disk.PowerLoss(memory.NothingReaches)
+	for seed := range uint64(20) { // The seed decides which unsynced changes survive.
+		for stop, reached := 1, true; reached; stop++ {
+			m := newMarkerLog(t, "d1 roll plain roll plain roll plain")
+			stopAt := m.disk.Ops() + stop
+			m.disk.Before = func(op memory.Op) error {
+				if op.N == stopAt {
+					m.disk.PowerLoss(rand.New(rand.NewPCG(seed, uint64(stop))).IntN)
+				}
+				return nil
 			}
-			return nil
+			m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("a"), To: 3}})
+			reached, m.disk.Before = m.disk.Ops() >= stopAt, nil
+			if m.restart(); len(m.opened.Producers) != 1 {
+				t.Fatalf("seed %d, operation %d: producer 1 is forgotten: %s", seed, stop, printOpened(m.opened))
+			}
 		}
-		m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("a"), To: 3}})
-		reached, m.disk.Before = m.disk.Ops() >= stopAt, nil
-		if m.restart(); len(m.opened.Producers) != 1 {
-			t.Fatalf("operation %d: producer 1 is forgotten: %s", stop, printOpened(m.opened))
-		}
+	}
+}
+
+// A restart would take the producers from that snapshot, once the log has reached its offset again.
+func TestTruncationIntoAGapKeepsNoLaterSnapshot(t *testing.T) {
+	at := func(base record.Offset) []byte { return stamped(spec{base: base, n: 1, pid: -1}) }
+	_, dir := lay(t, []record.Offset{0, 5}, [][]byte{slices.Concat(at(0), at(4)), at(5)})
+	all, err := recoverAll(dir)
+	check(t, err)
+	l := &dir.logs[sid("a")].files
+	stale := l.folder + "/" + formats.SnapshotName(2) // of a segment that compaction has merged
+	check(t, touch(dir.fs, stale))
+	l.snapshots = slices.Insert(l.snapshots, 0, 2)
+	ev := dir.writeAll([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: l.id, To: 3}})[0]
+	if _, err := dir.fs.Open(stale); ev.Opened == nil || ev.Opened.LogEnd != 1 || !errors.Is(err, vfs.ErrNotExist) {
+		t.Errorf("after %s and %s, opening the snapshot returns %v", printOpened(all[0]), printEvent(&ev), err)
 	}
 }
 
