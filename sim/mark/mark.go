@@ -220,7 +220,6 @@ const (
 	ExemptAdoption
 	ExemptProducerLimit
 	ExemptUntrackedVoters
-	ExemptDowngrade
 	ExemptUncleanMirror
 	ExemptFailedRepair
 	ExemptNoProducerIDs
@@ -520,7 +519,6 @@ var Names = [Kinds]string{
 	ExemptReplacedDisk:      "exemption from model: a wiped or restored replica is not in sync yet",
 	ExemptProducerLimit:     "exemption from model: a new producer waits at a broker with a producer limit",
 	ExemptUntrackedVoters:   "exemption from the quorum rules: a sole controller has made its voters dynamic",
-	ExemptDowngrade:         "exemption from precondition: a snapshot comes or goes early after a downgrade",
 	ExemptUncleanMirror:     "exemption from X3, X4 and X7: a mirrored topic has had an unclean election",
 	ExemptFailedRepair:      "exemption from repair: the disk has failed, or the segments have changed",
 	ExemptAdoption:          "exemption from model: the leader adopts records from the object store",

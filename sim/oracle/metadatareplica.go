@@ -1,15 +1,11 @@
 package oracle
 
 import (
-	"bytes"
 	"math"
 	"slices"
 	"sort"
 
-	"odradek/core/image"
-	"odradek/core/mirror"
 	"odradek/core/record"
-	"odradek/core/tier"
 )
 
 // MetadataReplica describes a node's copy of the metadata log.
@@ -28,9 +24,6 @@ type MetadataReplica struct {
 	Forked     record.NodeID // the node that has started a second cluster, or 0
 
 	Untracked bool // a sole controller has created a dynamic quorum, although Voters is static
-	// DowngradeEnd is the end of the last batch that has disabled tiered storage or mirrors, or 0. Every node must
-	// delete the records below it.
-	DowngradeEnd record.Offset
 }
 
 const notRejoined record.Epoch = math.MaxInt32
@@ -59,7 +52,7 @@ func (q *Quorum) ReplicaOf(id record.NodeID) MetadataReplica {
 	n := q.node(id)
 	r := MetadataReplica{Voters: q.votersOf(n), Directory: n.directory, End: q.EndOf(id), LastEpoch: record.NoEpoch,
 		Replaced: q.IsReplaced(id), RejoinedIn: q.replaced[id], Forked: q.Forked,
-		Untracked: q.untracked, DowngradeEnd: q.downgradeEnd}
+		Untracked: q.untracked}
 	if k := len(n.batches); k > 0 {
 		r.LastEpoch = n.batches[k-1].Epoch
 	}
@@ -105,13 +98,4 @@ func (q *Quorum) LastBatchUpTo(id record.NodeID, epoch record.Epoch) Batch {
 // trackFeatures notes the changes of feature levels in a new batch that MetadataReplica reports.
 func (q *Quorum) trackFeatures(b *record.Batch) {
 	q.untracked = q.untracked || q.dynamic == nil && b.Control() && votersIn(b) != nil
-	if !bytes.Contains(b.Data, []byte(tier.Feature)) && !bytes.Contains(b.Data, []byte(mirror.Feature)) {
-		return
-	}
-	for records := b.Records(nil, nil); records.Next(); {
-		r, _, _ := image.ParseRecord(records.Record.Value) // nil if it is invalid
-		if image.EndsOwnRecords(r) {
-			q.downgradeEnd = max(q.downgradeEnd, b.NextOffset())
-		}
-	}
 }

@@ -32,8 +32,7 @@ type Quorum struct {
 	replaced    map[record.NodeID]record.Epoch // see MetadataReplica.RejoinedIn
 	dynamic     *voterHistory                  // nil if the voters never change
 
-	untracked    bool // see MetadataReplica
-	downgradeEnd record.Offset
+	untracked bool // see MetadataReplica
 }
 
 // quorumNode holds a node's metadata log as its core sees it, and the node's high watermark.

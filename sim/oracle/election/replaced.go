@@ -21,17 +21,7 @@ func (c *Checker) mayConflict(peer record.NodeID) bool {
 		mark.ExemptReplacedVoter)
 }
 
-func (c *Checker) mayConflictWithVoter() bool {
-	return slices.ContainsFunc(c.voters, func(v oracle.Voter) bool { return c.mayConflict(v.ID) })
-}
-
 // votersUntracked reports whether the oracle does not know the voters, because a sole controller has made them dynamic.
 func (c *Checker) votersUntracked() bool {
 	return oracle.Exempt(c.run, c.replica().Untracked, mark.ExemptUntrackedVoters)
-}
-
-// precedesDowngrade reports whether a snapshot with this end offset may have the records of a disabled feature, so
-// that it is replaced early. Call it last.
-func (c *Checker) precedesDowngrade(end record.Offset) bool {
-	return oracle.Exempt(c.run, end < c.replica().DowngradeEnd, mark.ExemptDowngrade)
 }
