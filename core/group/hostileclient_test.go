@@ -57,7 +57,8 @@ func (c *hostileClient) restart(sameID bool) {
 		history: c.history}); sameID && c.id != "" {
 		return
 	}
-	if c.id = ""; c.protocol != classicProtocol {
+	c.id = ""
+	if c.protocol != classicProtocol {
 		c.id = fmt.Sprint(c.name, "-", c.b.token)
 	}
 }
@@ -108,7 +109,8 @@ func (c *hostileClient) request() kmsg.Request {
 
 func (c *hostileClient) classicRequest(rejoin bool) kmsg.Request {
 	next := c.next
-	if c.next = nil; rejoin {
+	c.next = nil
+	if rejoin {
 		q := join("g", c.id)
 		q.InstanceID, q.SessionTimeoutMillis, q.RebalanceTimeoutMillis = c.instance, c.timeoutMs, c.timeoutMs
 		// The client changes only its preference, because a new coordinator knows only the selected protocol.
@@ -196,7 +198,8 @@ func (c *hostileClient) accepted(code int16, epoch int32, hasAssignment bool) bo
 	if !c.succeeded(code) {
 		return false
 	}
-	if c.epoch = epoch; hasAssignment {
+	c.epoch = epoch
+	if hasAssignment {
 		c.assigned = nil
 	}
 	return hasAssignment
@@ -239,7 +242,8 @@ func (c *hostileClient) joined(r *kmsg.JoinGroupResponse) {
 	if r.LeaderID == r.MemberID && !r.SkipAssignment {
 		q.GroupAssignment = assign(r.Members)
 	}
-	if c.epoch, c.next = r.Generation, q; c.skipsSync {
+	c.epoch, c.next = r.Generation, q
+	if c.skipsSync {
 		c.next, c.skipsSync = nil, false
 	}
 }

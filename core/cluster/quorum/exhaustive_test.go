@@ -30,7 +30,8 @@ func TestExhaustiveQuorum(t *testing.T) {
 				s.deliver(events[id][crash])
 			}
 			s.net.Flush(s.deliver)
-			if s.net.Faults = c.faults; need.IsShort() {
+			s.net.Faults = c.faults
+			if need.IsShort() {
 				s.net.Faults = 1
 			}
 			s.net.Faults++ // for the first election

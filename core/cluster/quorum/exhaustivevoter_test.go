@@ -127,7 +127,8 @@ func (v *voterActor) restart() {
 		RetryMs: 20, Limits: stream.RollLimits{Bytes: 1 << 20}}
 	v.do(func(f *Facts) {
 		var err error
-		if v.q, err = Boot(cfg, v.recover(), v.state, record.NoEpoch, prng.FromNumber(1, 1), 0, f); err != nil {
+		v.q, err = Boot(cfg, v.recover(), v.state, record.NoEpoch, prng.FromNumber(1, 1), 0, f)
+		if err != nil {
 			panic(err)
 		}
 	})

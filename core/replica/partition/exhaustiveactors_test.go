@@ -439,7 +439,8 @@ func (b *brokerActor) sendProposal() {
 }
 
 func (b *brokerActor) retry() {
-	if b.resting = false; b.proposal != nil {
+	b.resting = false
+	if b.proposal != nil {
 		b.unsure = true
 		b.sendProposal()
 	}

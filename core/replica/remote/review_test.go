@@ -26,7 +26,8 @@ func TestPurgeWaitsForTheFirstRestorePoint(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if h.Committed = img; (h.purgeJob(p) != nil) != wanted {
+		h.Committed = img
+		if (h.purgeJob(p) != nil) != wanted {
 			t.Errorf("in phase %v, the leader purges: %t", phase, !wanted)
 		}
 	}

@@ -136,7 +136,8 @@ func (a *coordinatorActor) do(call func(*coordinator.Out)) (sent []message) {
 	out := coordinator.NewOut(a.shard, record.Offset(len(a.log)))
 	call(out)
 	for _, w := range out.Writes {
-		if a.log = append(a.log, w.Pairs...); w.Notify != 0 {
+		a.log = append(a.log, w.Pairs...)
+		if w.Notify != 0 {
 			a.notifies = append(a.notifies, w.Notify)
 		}
 	}
@@ -148,7 +149,8 @@ func (a *coordinatorActor) do(call func(*coordinator.Out)) (sent []message) {
 	}
 	for _, r := range out.Replies {
 		m := replyTo(r.Token, theCoordinator)
-		if m.response = r.Body; r.Scope == coordinator.NoWait || a.committed == len(a.log) {
+		m.response = r.Body
+		if r.Scope == coordinator.NoWait || a.committed == len(a.log) {
 			sent = append(sent, m)
 		} else {
 			a.replies = append(a.replies, m)
