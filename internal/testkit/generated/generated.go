@@ -50,7 +50,8 @@ func Find(root string) (tests []Test, err error) {
 			return err
 		}
 		_, noModule := os.Stat(filepath.Join(root, dir, "go.mod"))
-		if dir != "." && (noModule == nil || d.Name() == "testdata" || strings.ContainsAny(d.Name()[:1], "._")) {
+		ignoredByGo := noModule == nil || d.Name() == "testdata" || strings.ContainsAny(d.Name()[:1], "._")
+		if dir != "." && ignoredByGo {
 			return fs.SkipDir
 		}
 		functions, err := parseTests(filepath.Join(root, dir))
