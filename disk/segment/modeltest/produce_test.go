@@ -10,7 +10,7 @@ import (
 	"odradek/core/stream"
 )
 
-// xorCodec stands in for the compression codecs, which are not under test.
+// xorCodec replaces the compression codecs, which are not under test.
 type xorCodec struct{}
 
 func (c xorCodec) Compress(dst, src []byte, id record.CodecID, _ int) ([]byte, error) {
