@@ -83,7 +83,7 @@ func (d *Dir) needsTask(op *contract.DiskOp) bool {
 	case op.Kind == contract.DiskAppend:
 		return l.files.last() == nil || op.CatchesUp || d.needsMarker(l, op) || l.files.needsIndexSpace(op)
 	}
-	return isMaintenance(op)
+	return isMaintenance(op) || l.needsVoid(op)
 }
 
 func isMaintenance(op *contract.DiskOp) bool {

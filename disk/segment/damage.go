@@ -66,10 +66,8 @@ func (r *recovery) mend(sc *batchscan.Scanner, why error, next record.Offset) (m
 	if err != nil {
 		return false, err
 	}
-	if err := r.loseBatches(sc, pos, 0, max(r.floor, l.next+span), story); err != nil {
-		return false, err
-	}
-	return false, r.goOn()
+	r.closes = true
+	return false, r.loseBatches(sc, pos, 0, max(r.floor, min(l.next+span, r.unsealedAbove(l.next))), story)
 }
 
 // deletedUnsynced reports whether what the log lacks up to its floor was deleted, maybe before it was durable: a start that deleted records have moved to a relaxed log's end counts as
@@ -197,6 +195,9 @@ func (r *recovery) damaged(sc *batchscan.Scanner, pos int64, next record.Offset)
 	switch {
 	case b != nil:
 		found = fmt.Sprintf("a valid batch with offset %d follows (%s at byte %d)", b.BaseOffset, sc.Path, at)
+		if flawed, err := sc.Header(pos); err == nil { // A lost write behind its sectors does not explain the flaw.
+			at = min(at, batchscan.SectorEnd(pos+int64(flawed.Size)))
+		}
 	case budget < 0:
 		found = fmt.Sprintf("a valid batch may follow: the search reached its limit (%s at byte %d)", sc.Path, at)
 	default:

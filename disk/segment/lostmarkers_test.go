@@ -212,7 +212,7 @@ func TestTransactionsAroundLostRange(t *testing.T) {
 func TestMarkerInMissingSegment(t *testing.T) {
 	for script, want := range map[string]string{
 		"d1 roll a1 roll d1 c1": "ax..", "d1 roll c1 roll d1 a1": "?xa.",
-		"d1 roll d1 roll d1 c1": ".x..", "d1 roll a1": "?x",
+		"d1 roll d1 roll d1 c1": ".x..", "d1 roll a1": "ax", "d1 roll c1": "?x",
 	} {
 		t.Run(script, func(t *testing.T) {
 			m := newMarkerLog(t, script)

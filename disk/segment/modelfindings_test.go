@@ -172,8 +172,11 @@ func TestRemovedActiveSegmentExposesNoAbortedRecords(t *testing.T) {
 	m := newMarkerLog(t, "plain d1 roll a1 point")
 	check(t, m.disk.Unlink("orders-0/"+formats.LogName(2)))
 	for range 2 {
-		if m.restart(); m.outcomes() != ".?x" {
-			t.Fatalf("the outcomes are %q, want an undecided transaction", m.outcomes())
+		m.dir = openDir(m.disk.Mount()) // The process ends before it has lowered the recovery point.
+		all, err := recoverAll(m.dir)
+		check(t, err)
+		if m.opened = all[0]; m.outcomes() != ".ax" {
+			t.Fatalf("the outcomes are %q, want an aborted transaction", m.outcomes())
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"math"
 	"math/bits"
 	"slices"
-	"strings"
 
 	"odradek/core/contract"
 	"odradek/core/producer"
@@ -121,7 +120,7 @@ type recovery struct {
 	scanned   int64
 	cut       int64
 	lost      []contract.OffsetRange
-	closes    bool              // the last segment has damage in front of good batches: the log goes on in another
+	closes    bool              // the last segment is corrupt, so the log continues in a new one
 	renewed   []record.Offset   // snapshots of producers that recovery wrote
 	first     record.UnixMillis // of the last segment's first batch
 	scratch   *Scratch
@@ -147,9 +146,6 @@ func (r *recovery) run(names []string) error {
 	names, err := r.takeNext(names)
 	if err != nil {
 		return err
-	}
-	if r.log.next < r.from && !r.distrusts && hasLostAborts(names, bases) {
-		return fmt.Errorf("%w: a segment with aborted transactions is missing", errState)
 	}
 	if end := r.log.next; end < r.floor {
 		r.lose(r.floor, fmt.Sprintf("the log ends at offset %d, but offsets below %d had been synced to disk",
@@ -565,22 +561,11 @@ func (r *recovery) dropStrayState(names []string) error {
 
 // removeOrphans removes index files whose segment is not there.
 func (d *dirFiles) removeOrphans(folder string, names []string) error {
-	logs := map[string]bool{}
+	bases := segmentBases(names)
 	for _, name := range names {
-		if _, ok := formats.ParseLog(name); ok {
-			logs[strings.TrimSuffix(name, formats.LogSuffix)] = true
-		}
-	}
-	for _, name := range names {
-		digits, is := strings.CutSuffix(name, formats.IndexSuffix)
-		if !is {
-			digits, is = strings.CutSuffix(name, formats.TimeIndexSuffix)
-		}
-		if !is {
-			digits, is = strings.CutSuffix(name, formats.TxnIndexSuffix)
-		}
-		if is && !logs[digits] {
-			if err := d.fs.Remove(folder + "/" + name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
+		base, isIndex := parseIndexName(name)
+		if _, hasSegment := slices.BinarySearch(bases, base); isIndex && !hasSegment {
+			if err := d.removeIfExist(folder + "/" + name); err != nil {
 				return err
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"odradek/core/producer"
 	"odradek/core/record"
@@ -113,7 +112,7 @@ func (r *recovery) writeAborted(i int, names []string) error {
 	}
 	if r.staleAborted {
 		r.staleAborted = false
-		if err := s.txns.file.Truncate(int64(s.txns.count) * formats.TxnEntry); err != nil {
+		if err := s.txns.trimFile(); err != nil {
 			return err
 		}
 	}
@@ -121,14 +120,4 @@ func (r *recovery) writeAborted(i int, names []string) error {
 		return nil
 	}
 	return errors.Join(s.txns.file.SyncData(), fs.SyncDir(l.folder))
-}
-
-// hasLostAborts reports whether a transaction index has outlived the last segment. A snapshot then shows its
-// transactions as ended, and no index of the log shows them as aborted.
-func hasLostAborts(names []string, bases []record.Offset) bool {
-	return len(bases) > 0 && slices.ContainsFunc(names, func(name string) bool {
-		digits, isIndex := strings.CutSuffix(name, formats.TxnIndexSuffix)
-		base, ok := formats.ParseLog(digits + formats.LogSuffix)
-		return isIndex && ok && base > bases[len(bases)-1]
-	})
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -43,74 +42,6 @@ func segmentBases(names []string) (bases []record.Offset) {
 		}
 	}
 	return bases
-}
-
-// unknownSize is the Size in the label of a first segment that has disappeared together with its label.
-const unknownSize = 1
-
-// recoveringFile is the name of the marker of a graceful shutdown until recovery has ended. While it exists, no
-// deletion of a segment has been interrupted, even if a start has.
-const recoveringFile = "odradek-recovering"
-
-// allowDeletions durably removes recoveringFile. Recovery must have recreated the missing segments of every log.
-func (d *Dir) allowDeletions() error {
-	if !d.deletionsFinished {
-		return nil
-	}
-	d.deletionsFinished = false
-	return errors.Join(d.removeIfExist(recoveringFile), d.fs.SyncDir(""))
-}
-
-// expectedSegments returns the labels among the names of a directory. If none of them names the first segment, the
-// first offset index does so after a graceful shutdown, because every broker removes the index with its segment.
-func (d *Dir) expectedSegments(folder Folder, names []string) (labels []formats.Label) {
-	for _, name := range names {
-		if label, ok := formats.ParseLabel(name); ok {
-			labels = append(labels, label)
-		}
-	}
-	namesFirst := slices.ContainsFunc(labels, func(l formats.Label) bool { return l.Size == formats.FirstSize })
-	if namesFirst || !d.deletionsFinished || folder.topic == stream.MetadataName {
-		return labels
-	}
-	for _, name := range names { // they are sorted
-		if _, isLog := formats.ParseLog(name); isLog {
-			break
-		}
-		digits, isIndex := strings.CutSuffix(name, formats.IndexSuffix)
-		if base, ok := formats.ParseLog(digits + formats.LogSuffix); isIndex && ok {
-			return append(labels, formats.Label{Base: base, Size: formats.FirstSize})
-		}
-	}
-	return labels
-}
-
-// recreateMissingSegments puts an empty file in the place of each closed segment that is missing. The log then keeps
-// its start, and recovery and repair handle the segment like any other that is too short. It returns the new names.
-func (d *Dir) recreateMissingSegments(folder Folder, names []string) ([]string, error) {
-	bases, all := segmentBases(names), names
-	for _, label := range d.expectedSegments(folder, names) {
-		if label.Size == formats.ActiveSize {
-			continue
-		}
-		next, exists := slices.BinarySearch(bases, label.Base)
-		if exists || next == len(bases) || bases[next] <= folder.start {
-			continue // It was the last segment, or its records were deleted.
-		}
-		created := []string{formats.LogName(label.Base)}
-		if _, isLabelled := labelsOf(names)[label.Base]; !isLabelled {
-			created = slices.Insert(created, 0, formats.Label{Base: label.Base, Size: unknownSize}.Name())
-		}
-		for _, name := range created {
-			if err := touchDurably(d.fs, folder.Name, name); err != nil {
-				return nil, err
-			}
-		}
-		bases = slices.Insert(bases, next, label.Base)
-		all = append(slices.Clip(all), created...)
-	}
-	slices.Sort(all)
-	return all, nil
 }
 
 // isShort reports whether a file has fewer bytes than its segment had when it was closed. next is the base of the

@@ -52,8 +52,11 @@ func (d *Dir) checkCorruptList(parseErr error) error {
 		return parseErr
 	}
 	for _, name := range []string{contract.RecoveryPointCheckpoint, contract.HighWatermarkCheckpoint} {
-		text, _ := readSmall(d.fs, name, false) // A missing or corrupt file names no partition.
-		folders, _ := checkpointByFolder(text)
+		text, err := readSmall(d.fs, name, false)
+		if err != nil && !errors.Is(err, vfs.ErrNotExist) {
+			return err
+		}
+		folders, _ := checkpointByFolder(text) // A missing or corrupt file names no partition.
 		for folder := range folders { // any order: all are checked
 			if _, err := d.fs.List(folder); err != nil {
 				return parseErr

@@ -8,8 +8,9 @@ import (
 	"odradek/disk/segment/internal/journal"
 )
 
-// Before a log is truncated or moved, its files are synced, and then a void entry invalidates its journal entries. The
-// void entries of all waiting logs share one journal record, which delays other logs like one commit.
+// Before a log is truncated or moved, or loses the segment of its latest journal entry, its files are synced. A void
+// entry then invalidates its journal entries. The void entries of all waiting logs share one journal record, which
+// delays other logs like one commit.
 
 // voidQueue lists the logs that wait for a void entry.
 type voidQueue struct {
@@ -31,8 +32,19 @@ func (q *voidQueue) retry() {
 	}
 }
 
-// needsVoid reports whether a replay of the journal could undo an operation.
-func (l *Log) needsVoid(op *contract.DiskOp) bool { return voidsEntries(op) && l.entered != 0 }
+// needsVoid reports whether a replay of the journal could undo an operation. A replay writes to the segment of the
+// log's latest entry, unless a later segment exists. Another process can remove that one.
+func (l *Log) needsVoid(op *contract.DiskOp) bool {
+	switch {
+	case l.entered == 0:
+		return false
+	case op.Kind == contract.DiskSwap && !op.All:
+		return l.lastEnd.Base < l.files.last().base
+	case op.Kind == contract.DiskDelete && !deletesLog(op):
+		return l.lastEnd.Next <= op.To
+	}
+	return voidsEntries(op)
+}
 
 func (d *Dir) queueVoid(l *Log) {
 	q := &d.tasks.voids

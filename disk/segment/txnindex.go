@@ -229,7 +229,16 @@ func (d *dirFiles) truncateAborted(s *segment, to record.Offset) error {
 	if err := s.txns.keepFirst(n); err != nil {
 		return err
 	}
-	return s.txns.file.Truncate(int64(n) * formats.TxnEntry)
+	return s.txns.trimFile()
+}
+
+// trimFile durably removes the entries that the index has forgotten. If a power loss brought them back, recovery could
+// take one of them for the outcome of a transaction whose marker is corrupt.
+func (x *txnIndex) trimFile() error {
+	if err := x.file.Truncate(int64(x.count) * formats.TxnEntry); err != nil {
+		return err
+	}
+	return x.file.SyncData()
 }
 
 // release returns the file for deferred closing, once no view refers to it.

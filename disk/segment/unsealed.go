@@ -2,6 +2,7 @@ package segment
 
 import (
 	"errors"
+	"math"
 	"strings"
 
 	"odradek/core/contract"
@@ -58,6 +59,17 @@ func (l *logFiles) waitsForSeal(op *contract.DiskOp) bool {
 	return false
 }
 
+// unsealedAbove returns the base of the first segment above an offset that lacks its final name. Corrupt batches before
+// that segment end there at the latest. Without one, it returns the highest offset.
+func (r *recovery) unsealedAbove(offset record.Offset) record.Offset {
+	for _, name := range r.names { // sorted
+		if base, ok := parseNext(name); ok && base > offset {
+			return base
+		}
+	}
+	return math.MaxInt64
+}
+
 // takeNext takes in the segments that had begun before what is before them was durable, if it all is there; else it removes them, durably: a log that grows to
 // such a base again must not meet what it held before. It returns the names of the folder's files as they are then.
 func (r *recovery) takeNext(names []string) ([]string, error) {
@@ -88,7 +100,7 @@ func (r *recovery) takeNext(names []string) ([]string, error) {
 			return nil, err
 		}
 		kept = append(kept, formats.LogName(base))
-		l.names = true
+		l.names, r.closes = true, false
 		if err := r.segment(base, record.NoOffset, names); err != nil {
 			return nil, err
 		}

@@ -196,8 +196,8 @@ func (v *View) hasOnlyEmptyBatches(s *segment, x stream.Extent) bool {
 }
 
 // within finds the extent in one segment; Len 0 if its first batch is too much, io.EOF if it holds no batch from there on.
-// It also returns an offset above those of the extent. That does not come from the base offset of the following batch,
-// which nothing verifies.
+// It also returns an offset above those of the extent. That never comes from an unverified base offset of the following
+// batch.
 func (v *View) within(s *segment, from, limit record.Offset, room int64, whole bool) (stream.Extent,
 	record.Offset, error) {
 	none := stream.Extent{}
@@ -225,10 +225,14 @@ func (v *View) within(s *segment, from, limit record.Offset, room int64, whole b
 	// A batch boundary that the index knows saves the headers up to it. A batch there begins at or below limit, so all before it end below.
 	room = min(room, int64(s.size)-start, extentMax)
 	if i := s.index.within(stream.Pos(start+room), limit); i >= 0 {
-		if known, err := s.index.vouched(sc, i); err != nil {
+		last, pos := s.index.entry(i)
+		b, err := sc.Header(int64(pos))
+		parses, err := there(err)
+		if err != nil {
 			return none, 0, err
-		} else if last, pos := s.index.entry(i); known && int64(pos) > end {
-			end, next = int64(pos), max(next, last)
+		}
+		if parses && b.LastOffset() == last && int64(pos) > end { // The entry confirms the base offset.
+			end, next = int64(pos), max(next, b.BaseOffset)
 		}
 	}
 	for {

@@ -440,29 +440,10 @@ func TestCacheAnswersLikeTheLog(t *testing.T) {
 					p.Extents[i].File &^= number
 				}
 			}
-			for i := range want.Partitions {
-				l.dropLaterAborts(&got.Partitions[i])
-				l.dropLaterAborts(&want.Partitions[i])
-			}
 			if !reflect.DeepEqual(got, want) {
 				t.Fatalf("job %d at offset %d: got %+v, want %+v", job.Kind, from, got, want)
 			}
 		}
-	}
-}
-
-// dropLaterAborts removes the transactions that begin after the located batches. As in Kafka, a fetch may list them.
-func (l *testLog) dropLaterAborts(r *contract.LocatedPartition) {
-	if len(r.Extents) == 0 {
-		return
-	}
-	next, left := record.Offset(0), int(r.Extents[0].Pos)+int(r.Extents[0].Len)
-	for i := 0; left > 0; i++ {
-		next, left = l.batches[i].NextOffset(), left-int(l.batches[i].Size)
-	}
-	r.Aborted = slices.DeleteFunc(r.Aborted, func(a stream.AbortedTxn) bool { return a.First >= next })
-	if len(r.Aborted) == 0 {
-		r.Aborted = nil
 	}
 }
 

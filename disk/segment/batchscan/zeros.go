@@ -10,6 +10,9 @@ import (
 // Sector is the unit in which a disk loses writes at a power failure.
 const Sector = 512
 
+// SectorEnd rounds a position up to a sector boundary.
+func SectorEnd(pos int64) int64 { return (pos + Sector - 1) / Sector * Sector }
+
 // Used returns the position at which the file's trailing zeros begin, but at least pos.
 func (s *Scanner) Used(pos int64) (int64, error) {
 	for end := s.End; end > pos; {
@@ -47,7 +50,7 @@ func (s *Scanner) FilledEnd(pos int64) (int64, error) {
 	if used == pos {
 		return pos, err
 	}
-	return min((used+Sector-1)/Sector*Sector, s.End), err
+	return min(SectorEnd(used), s.End), err
 }
 
 // maxTrailingZeros is the largest number of trailing zeros that WholeBut considers part of the last batch.

@@ -89,8 +89,9 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 		}
 	}
 	for _, l := range w.owners(x) {
-		if strings.Contains(name, formats.SnapshotSuffix) { // limit 5
-			l.mayForget = max(l.mayForget, l.maxStart)
+		if at, ok := formats.ParseSnapshotName(name); ok {
+			l.badSnapshot = at
+			l.acceptBadSnapshot()
 		}
 		l.harm.txnIndex = l.harm.txnIndex || strings.Contains(name, formats.TxnIndexSuffix)
 	}
@@ -228,6 +229,11 @@ func (l *log) acceptInterruptedTruncation() {
 	if l.cut != nil && l.cut.To < l.cleanedTo { // The last batch may follow a gap, and then counts as corrupt.
 		l.harm.add(l, 0, endless)
 	}
+}
+
+// acceptBadSnapshot implements limit 5 for the deleted batches that only a damaged snapshot describes.
+func (l *log) acceptBadSnapshot() {
+	l.mayForget = max(l.mayForget, min(l.maxStart, l.badSnapshot))
 }
 
 // mayLackInState reports whether the producer state may lack the batch at an offset.

@@ -125,9 +125,10 @@ type log struct {
 	syncedTo  record.Offset // must become durable
 	cleanedTo record.Offset // compactions have covered the offsets below
 	// mayForget is the offset below which the producer state may be incomplete.
-	mayForget record.Offset
-	harm      harm
-	changed   bool // since the last check
+	mayForget   record.Offset
+	badSnapshot record.Offset // the offset of a damaged producer snapshot, or 0
+	harm        harm
+	changed     bool // since the last check
 	// voidsEntries is set once a truncation, a move or a deletion has invalidated entries with its ID in a journal.
 	voidsEntries  bool
 	hasFilesAside bool // of an earlier history

@@ -209,6 +209,7 @@ func (w *world) deleteBelow(l *log, start record.Offset) {
 	}
 	w.discardCompaction(l)
 	l.start, l.maxStart = start, max(l.maxStart, start)
+	l.acceptBadSnapshot()
 	l.lost = slices.DeleteFunc(l.lost, func(r contract.OffsetRange) bool { return r.To <= start })
 	if l.core.DeleteBelow(start) {
 		w.issue(l, contract.DiskOp{Kind: contract.DiskDelete, To: start, Kept: w.oneIn(2)})

@@ -155,7 +155,9 @@ func (c *Contents) EachPart(visit func([]Entry) error) error {
 
 // slotsBefore returns the slots in which the missing predecessor of record i may be the only record.
 func (c *Contents) slotsBefore(i int) (slots []int) {
-	if r := &c.Records[i]; !c.Corrupt || r.At > 0 || i > 0 && c.Records[i-1].Seq+1 == r.Seq {
+	r := &c.Records[i]
+	hasPredecessor := i > 0 && c.Records[i-1].Seq+1 == r.Seq
+	if !c.Corrupt || r.At > 0 || hasPredecessor {
 		return nil
 	}
 	for slot := range len(c.bounds) - 1 {

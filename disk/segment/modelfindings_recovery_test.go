@@ -1,0 +1,155 @@
+package segment
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
+	"odradek/disk/vfs/memory"
+)
+
+// The reference model (package modeltest) has found these faults in the recovery of damaged logs.
+
+func segmentPath(base record.Offset) string { return "orders-0/" + formats.LogName(base) }
+
+func TestCorruptBatchCostsNoUnsealedSegment(t *testing.T) {
+	for name, change := range map[string]func([]byte){"a record": flipByte(70), "the count": flipByte(58)} {
+		m := newMarkerLog(t, "plain plain roll plain")
+		m.store(contract.HighWatermarkCheckpoint, 0)
+		fs := m.disk.Mount()
+		check(t, errors.Join(fs.Rename(segmentPath(2), "orders-0/"+nextName(2)), fs.SyncDir("orders-0")))
+		m.corrupt(1, change)
+		if m.restart(); m.opened.LogEnd != 3 || m.outcomes() != ".x." {
+			t.Errorf("%s: %s, want a loss of offset 1 alone", name, printOpened(m.opened))
+		}
+	}
+}
+
+func TestLostWriteHidesNoEarlierCorruption(t *testing.T) {
+	m := newMarkerLog(t, "plain plain")
+	m.store(contract.HighWatermarkCheckpoint, 0)
+	m.dir.writeAll([]contract.DiskOp{m.append(build(spec{n: 1, pid: -1, pad: 1000})),
+		m.append(build(spec{n: 1, pid: -1})), {Kind: contract.DiskSync, Stream: sid("a")}})
+	m.dir.syncAll()
+	check(t, m.disk.Corrupt(segmentPath(0), batchscan.Sector, make([]byte, batchscan.Sector)))
+	m.corrupt(1, flipByte(70))
+	if m.restart(); m.opened.LogEnd != 4 || m.outcomes() != ".xx." {
+		t.Errorf("%s, want a reported loss of offsets 1 and 2", printOpened(m.opened))
+	}
+}
+
+// The corrupt marker is a commit, in the place of an abort that the log has truncated.
+func TestTruncatedAbortDecidesNoTransaction(t *testing.T) {
+	m := newMarkerLog(t, "d1 a1 snapshot")
+	m.truncate(1)
+	commit := record.NewMarker(1, 0, record.Marker{Commit: true}, 1000)
+	commit.BaseOffset, commit.LeaderEpoch = 1, 1
+	m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: sid("a"), Batch: commit, Sync: true}})
+	m.dir.syncAll()
+	m.disk.PowerLoss(memory.NothingReaches)
+	m.dir = openDir(m.disk.Mount())
+	m.corrupt(1, destroy)
+	m.expectAfterRestarts("?x")
+}
+
+// journaledAbort returns a log whose latest journal entry is in its closed segment, which ends at offset 3.
+func journaledAbort(t *testing.T) *markerLog {
+	m := newMarkerLog(t, "")
+	m.dir = OpenDirWith(m.disk.Mount(), 0, Options{JournalLeast: 1, JournalPart: 4096})
+	_, err := recoverAll(m.dir)
+	check(t, err)
+	data := build(spec{n: 1, pid: 1, attr: record.AttrTransactional, pad: 50})
+	for _, b := range []record.Batch{data, data, record.NewMarker(1, 0, record.Marker{}, 1000)} {
+		m.dir.writeAll([]contract.DiskOp{m.append(b), {Kind: contract.DiskSync, Stream: sid("a")}})
+		m.dir.syncAll()
+	}
+	m.submit(contract.DiskOp{Kind: contract.DiskRoll, Base: m.end, State: m.state()})
+	if m.dir.logs[sid("a")].entered == 0 {
+		t.Fatal("test setup: the journal has no entry for the log")
+	}
+	return m
+}
+
+func (m *markerLog) submit(op contract.DiskOp) {
+	op.Stream = sid("a")
+	for m.dir.Submit([]contract.DiskOp{op}, nil); m.dir.Busy(); m.dir.syncAll() {
+		m.dir.runTasks()
+	}
+}
+
+func (m *markerLog) restartWithoutActiveSegment() {
+	m.disk.Crash()
+	check(m.t, m.disk.Unlink(segmentPath(m.end)))
+	m.restart()
+}
+
+func TestJournalRestoresNoDeletedSegment(t *testing.T) {
+	m := journaledAbort(t)
+	m.submit(contract.DiskOp{Kind: contract.DiskDelete, To: m.end})
+	m.restartWithoutActiveSegment()
+	if data, _ := m.disk.Peek(segmentPath(0)); len(data) > 0 || len(m.dir.KeptJournals()) > 0 {
+		t.Errorf("the journal still has the deleted segment: %s, %v", printOpened(m.opened), m.dir.KeptJournals())
+	}
+}
+
+func TestJournalOverwritesNoCompactedSegment(t *testing.T) {
+	m := journaledAbort(t)
+	v, _ := m.dir.View(sid("a"))
+	c, err := m.dir.Clean(&v, &contract.Compaction{To: m.end, MapBytes: 1000, Segment: 2000}, nil)
+	check(t, err)
+	for notify := false; !notify; {
+		_, notify = c.Step()
+	}
+	m.dir.Keep(1, c, nil)
+	m.submit(contract.DiskOp{Kind: contract.DiskSwap})
+	swap := m.dir.BeginSwap()
+	for swap.Step() {
+	}
+	m.dir.EndSwap(swap, nil)
+	compacted, _ := m.disk.Peek(segmentPath(0))
+	compacted = bytes.Clone(compacted)
+	m.restartWithoutActiveSegment()
+	if got, _ := m.disk.Peek(segmentPath(0)); !bytes.Equal(got, compacted) {
+		t.Errorf("the replay has changed the compacted segment: %s", printOpened(m.opened))
+	}
+}
+
+// In a compacted log, a gap would be no loss.
+func TestRemovedSegmentIsLostDespiteAnOutdatedLabel(t *testing.T) {
+	m := newMarkerLog(t, "d1 a1 roll plain")
+	fs, label := m.disk.Mount(), m.dir.logs[sid("a")].files.segs[0].labelAs(formats.ActiveSize)
+	check(t, fs.Rename("orders-0/"+m.dir.logs[sid("a")].files.segs[0].label, "orders-0/"+label.Name()))
+	check(t, m.disk.Unlink(segmentPath(0)))
+	if m.restart(); len(m.opened.Lost) != 1 || m.opened.Lost[0].Gap {
+		t.Errorf("%s, want a loss", printOpened(m.opened))
+	}
+}
+
+func TestRemovedActiveSegmentCostsNoCompactedBatch(t *testing.T) {
+	at := func(base record.Offset) []byte { return stamped(spec{base: base, n: 1, pid: -1}) }
+	disk, dir := lay(t, []record.Offset{0, 5}, [][]byte{slices.Concat(at(0), at(4)), at(5)})
+	_, err := recoverAll(dir)
+	check(t, err)
+	m := &markerLog{t: t, disk: disk, dir: dir}
+	m.store(contract.HighWatermarkCheckpoint, 6)
+	check(t, disk.Unlink(segmentPath(5)))
+	if m.restart(); len(m.opened.Lost) != 1 || m.opened.Lost[0].From != 5 {
+		t.Errorf("%s, want a loss of offset 5 alone", printOpened(m.opened))
+	}
+}
+
+func TestTruncationToTheEndReadsNoTransactionIndex(t *testing.T) {
+	m := newMarkerLog(t, "d1 a1 plain")
+	m.dir = openDir(m.disk.Mount())
+	_, err := recoverAll(m.dir)
+	check(t, err)
+	check(t, m.disk.Flip("orders-0/"+formats.TxnIndexName(0), 26, 0))
+	if ev := m.truncate(m.end); ev.Kind != contract.EvTruncated {
+		t.Error(printEvent(&ev))
+	}
+}
