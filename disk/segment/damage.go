@@ -55,7 +55,7 @@ func (r *recovery) mend(sc *batchscan.Scanner, why error, next record.Offset) (m
 			return false, err
 		}
 		s.size, s.next = stream.Pos(at), l.next
-		s.leaps = append(s.leaps, leap{b.BaseOffset, s.size})
+		s.leaps = append(s.leaps, leap{offset: b.BaseOffset, pos: s.size, from: stream.Pos(pos)})
 		r.closes = r.closes || next == record.NoOffset
 		return true, nil
 	}

@@ -94,10 +94,12 @@ func (d *Dir) finishMoves(dirs []*Dir) error {
 // directory has the log.
 func (d *Dir) finishMove(f *contract.Future) (bool, error) {
 	name := formats.FolderName(f.Topic, f.Stream.Partition)
-	if _, err := d.fs.List(name); errors.Is(err, vfs.ErrNotExist) {
-		if err := d.fs.Rename(copyName(f, futureSuffix), name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
-			return false, err
-		}
+	_, err := d.fs.List(name)
+	if errors.Is(err, vfs.ErrNotExist) {
+		err = d.fs.Rename(copyName(f, futureSuffix), name)
+	}
+	if err != nil && !errors.Is(err, vfs.ErrNotExist) && !errors.Is(err, vfs.ErrNotDir) {
+		return false, err
 	}
 	id, err := d.streamIn(name, f.Stream.Partition)
 	if err != nil || id != f.Stream || id.Topic.IsZero() {

@@ -38,6 +38,11 @@ type lostMarker struct {
 func (r *recovery) loseBatches(sc *batchscan.Scanner, pos, end int64, to record.Offset, why string) error {
 	from := r.log.next
 	r.lose(to, why)
+	if from < to && to > r.from {
+		if err := r.markForRescan(from); err != nil {
+			return err
+		}
+	}
 	for from < to && to > r.from {
 		b, ok, err := sc.Identify(pos)
 		if err != nil {

@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/core/producer"
 	"odradek/core/record"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
+	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
 
@@ -151,5 +154,70 @@ func TestTruncationToTheEndReadsNoTransactionIndex(t *testing.T) {
 	check(t, m.disk.Flip("orders-0/"+formats.TxnIndexName(0), 26, 0))
 	if ev := m.truncate(m.end); ev.Kind != contract.EvTruncated {
 		t.Error(printEvent(&ev))
+	}
+}
+
+// A power loss has undone the removal of the snapshot of a deleted segment, which had the marker.
+func TestSnapshotBelowTheLogOpensNoTransaction(t *testing.T) {
+	m := newMarkerLog(t, "d1 roll c1 roll plain")
+	stale, _ := m.disk.Peek("orders-0/" + formats.SnapshotName(1))
+	m.submit(contract.DiskOp{Kind: contract.DiskDelete, To: 2})
+	check(t, m.dir.replaceFile("orders-0/"+formats.SnapshotName(1), bytes.Clone(stale), true))
+	check(t, m.disk.Unlink("orders-0/"+formats.SnapshotName(2)))
+	if m.restart(); slices.ContainsFunc(m.opened.Producers, func(e producer.Entry) bool { return e.Open }) {
+		t.Errorf("%s, want no open transaction", printOpened(m.opened))
+	}
+}
+
+// A follower truncates to its log end when it starts.
+func TestTruncationToTheEndKeepsACorruptSegment(t *testing.T) {
+	const batches = 12
+	for corrupt := range batches {
+		m := newMarkerLog(t, strings.Repeat("plain ", batches)+"point")
+		m.dir = openDir(m.disk.Mount())
+		_, err := recoverAll(m.dir)
+		check(t, err)
+		m.corrupt(corrupt, func(p []byte) { p[1] = 1 }) // a base offset behind the log end
+		ev := m.truncate(m.end)
+		data, _ := m.disk.Peek(segmentPath(0))
+		if ev.Kind != contract.EvTruncated || int64(len(data)) != m.starts[batches] {
+			t.Errorf("batch %d: %s; the segment has %d bytes", corrupt, printEvent(&ev), len(data))
+		}
+	}
+}
+
+// The first recovery rebuilds the transaction index without the lost batch, so a plain repair would expose that batch.
+func TestLossBelowTheRecoveryPointIsFoundAgain(t *testing.T) {
+	m := newMarkerLog(t, "d1 "+strings.Repeat("plain ", 8)+"a1 roll plain point")
+	m.corrupt(0, erase)
+	for start := range 3 { // The process ends before it has lowered the recovery point.
+		m.dir = openDir(m.disk.Mount())
+		all, err := recoverAll(m.dir)
+		if check(t, err); len(all[0].Lost) != 1 {
+			t.Fatalf("start %d: %s, want a loss", start, printOpened(all[0]))
+		}
+	}
+	m.restart()
+	m.restart()
+	if names, _ := m.disk.Names("orders-0"); strings.Contains(strings.Join(names, " "), "rescan") {
+		t.Errorf("the mark has outlived the recovery point that it lowers: %v", names)
+	}
+}
+
+func TestUnreadableDirectoryEndsNoHandover(t *testing.T) {
+	n := newTwoDirs(t)
+	n.catchUp()
+	plan := n.plan(contract.MoveCopy).Future
+	check(t, n.disks[0].Mount().Rename("orders-0", copyName(&plan, movedSuffix)))
+	n.disks[1].Before = func(op memory.Op) error {
+		if op.Kind == memory.OpList && op.Path == "orders-0" {
+			n.disks[1].Before = nil
+			return vfs.ErrIO
+		}
+		return nil
+	}
+	dirs := []*Dir{OpenDir(n.disks[0].Mount(), 0), OpenDir(n.disks[1].Mount(), 1)}
+	if _, err := AllFolders(dirs); !errors.Is(err, vfs.ErrIO) {
+		t.Errorf("recovery returns %v, and would report the partition as missing", err)
 	}
 }

@@ -197,12 +197,14 @@ func TestProducersOutliveALoweredRecoveryPoint(t *testing.T) {
 }
 
 func TestTruncationReplaysNoLostBatch(t *testing.T) {
-	m := newMarkerLog(t, "d1 plain")
-	m.corrupt(0, flipByte(49)) // in the producer ID
-	m.restart()
-	m.dir.logs[sid("a")].files.snapshots = nil
-	if ev := m.truncate(m.end); ev.Opened == nil || len(ev.Opened.Producers) > 0 {
-		t.Errorf("%s, want no producer", printEvent(&ev))
+	for field, at := range map[string]int{"producer ID": 49, "base offset": 1} {
+		m := newMarkerLog(t, "d1 plain")
+		m.corrupt(0, flipByte(at))
+		m.restart()
+		m.dir.logs[sid("a")].files.snapshots = nil
+		if ev := m.truncate(m.end); ev.Opened == nil || len(ev.Opened.Producers) > 0 {
+			t.Errorf("a corrupt %s: %s, want no producer", field, printEvent(&ev))
+		}
 	}
 }
 

@@ -138,12 +138,13 @@ func (v *View) firstHole(from, to record.Offset) (lost contract.OffsetRange, fou
 func (v *View) Snapshot(limit record.Offset) (formats.ProducerWindows, record.Offset, error) {
 	r := recovery{producers: formats.ProducerWindows{}, log: &logFiles{folder: v.folder},
 		writer: &fileWriter{dirFiles: &dirFiles{fs: v.fs}}}
-	at, err := r.readSnapshot([]string{formats.SnapshotName(limit)}, limit)
+	first := v.segment(0).base
+	at, err := r.readSnapshot([]string{formats.SnapshotName(limit)}, first, limit)
 	if at != limit || errors.Is(err, vfs.ErrNotExist) {
 		var names []string
 		if names, err = v.fs.List(v.folder); err == nil {
-			at, err = r.readSnapshot(names, limit)
+			at, err = r.readSnapshot(names, first, limit)
 		}
 	}
-	return r.producers, max(at, v.segment(0).base), err
+	return r.producers, max(at, first), err
 }

@@ -78,6 +78,7 @@ func (d *Dir) recoverLog(id stream.ID, folder Folder, names []string, scratch *S
 		scratch: scratch, log: &logFiles{id: id, topic: folder.topic, folder: folder.Name},
 		epoch: record.NoEpoch, producers: formats.ProducerWindows{}, names: names, labels: labelsOf(names),
 		start: folder.start, point: folder.point, floor: max(folder.point, folder.watermark), watermark: folder.watermark, cleaned: folder.cleaned, distrusts: distrusts}
+	r.readRescanMarks()
 	err := r.runWithFloors(names)
 	if err != nil {
 		for i := range r.log.segs {
@@ -100,6 +101,8 @@ type recovery struct {
 
 	clean           bool            // see Dir.clean
 	durableSegments map[string]bool // see Dir.durableSegments
+
+	rescan rescanMarks
 
 	foundHole bool // see keepBehindHole
 	distrusts bool // the files of the log's state are not used
@@ -191,7 +194,7 @@ func (r *recovery) run(names []string) error {
 		return err
 	}
 	r.keep()
-	return r.dropStrayState(names)
+	return errors.Join(r.dropRescanMarks(), r.dropStrayState(names))
 }
 
 // segment takes the segment at base into the log; next is the base of the one behind it, or NoOffset.

@@ -88,14 +88,8 @@ func (r *recovery) headers(s *segment) error {
 	for pos < int64(s.size) {
 		b, err := sc.Header(pos)
 		i := slices.IndexFunc(s.leaps, func(x leap) bool { return int64(x.pos) > pos })
-		if err == nil && i >= 0 { // The header of a lost batch may parse, and still be wrong.
-			b, err = sc.Batch(pos)
-		}
 		var f batchscan.Flaw
-		if errors.As(err, &f) {
-			if i < 0 {
-				return locate(path, pos, err)
-			}
+		if i >= 0 && (pos >= int64(s.leaps[i].from) || errors.As(err, &f)) { // A lost batch may even have a valid CRC.
 			pos = int64(s.leaps[i].pos)
 			continue
 		}

@@ -41,7 +41,7 @@ func (r *recovery) readState(names []string, bases []record.Offset) error {
 	if l.epochs == nil {
 		limit = bases[0] // all is read; of producers whose batches were deleted nothing else tells
 	}
-	at, err := r.readSnapshot(names, limit)
+	at, err := r.readSnapshot(names, bases[0], limit)
 	if err != nil || at == record.NoOffset || at <= bases[0] {
 		return err
 	}
@@ -54,11 +54,12 @@ func (r *recovery) readState(names []string, bases []record.Offset) error {
 	return nil
 }
 
-// readSnapshot reads the newest good snapshot at or below limit and returns its offset, or NoOffset.
-func (r *recovery) readSnapshot(names []string, limit record.Offset) (record.Offset, error) {
+// readSnapshot reads the newest good snapshot from first to limit and returns its offset, or NoOffset. An earlier one
+// would lack the deleted batches, so it could have a transaction as open that no marker will end.
+func (r *recovery) readSnapshot(names []string, first, limit record.Offset) (record.Offset, error) {
 	for i := len(names) - 1; i >= 0; i-- { // names are sorted
 		at, ok := formats.ParseSnapshotName(names[i])
-		if !ok || at > limit {
+		if !ok || at < first || at > limit {
 			continue
 		}
 		text, err := readSmall(r.writer.fs, r.log.folder+"/"+names[i], false)

@@ -246,7 +246,9 @@ func (l *log) mayLackInState(offset record.Offset) bool {
 // maySplitTransaction reports whether recovery may have ended a transaction at a lost range, so that its later batches
 // form a new one. The earlier batches are then reported as lost, unless they are deleted (limit 5).
 func (l *log) maySplitTransaction(got, want producer.Entry) bool {
-	isVisible := func(b *batch) bool { return b.ProducerID == want.ID && !l.mayLackInState(b.BaseOffset) }
+	isVisible := func(b *batch) bool {
+		return b.ProducerID == want.ID && !l.mayLackInState(max(b.BaseOffset, l.start))
+	}
 	return got.Open && want.Open && want.TxnFirst < l.start && l.harm.touches(want.TxnFirst, got.TxnFirst) &&
 		!slices.ContainsFunc(l.within(l.start, got.TxnFirst), isVisible)
 }

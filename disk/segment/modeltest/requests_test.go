@@ -132,6 +132,9 @@ func (w *world) issueTruncate(l *log, op contract.DiskOp, remains record.Offset)
 	c.point, c.watermark, c.cleaned = min(c.point, safe), min(c.watermark, safe), min(c.cleaned, safe)
 	if op.All && op.Base < l.maxStart {
 		c.start, l.minStart = 0, 0
+		if len(l.core.Segments()) == 0 { // Only that checkpoint records where such a log ends.
+			l.durable, l.inFile = 0, 0
+		}
 	}
 	l.floor = min(l.floor, safe)
 	op.Kind = contract.DiskTruncate

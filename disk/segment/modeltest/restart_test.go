@@ -69,8 +69,11 @@ func (w *world) start(withFaults bool) {
 	for _, f := range all {
 		w.Logf("  %v", printedEvent{&contract.Event{Kind: contract.EvOpened, Stream: f.Stream, Opened: f.Opened}})
 		l := w.logOf(f.Stream)
-		// A corrupt partition.metadata can name another topic. Nothing contradicts it after an interrupted creation.
-		isRenamed := l == nil && (len(found.Missing) > 0 || len(f.Opened.Segments) == 0)
+		// A corrupt partition.metadata can name another topic. Nothing contradicts it after an interrupted creation or
+		// deletion.
+		isDeleting := func(l *log) bool { return l.topic == f.Opened.Topic && l.phase == deleting }
+		isUnlisted := len(f.Opened.Segments) == 0 || slices.ContainsFunc(w.logs, isDeleting)
+		isRenamed := l == nil && (len(found.Missing) > 0 || isUnlisted)
 		if w.refused = w.damage.mayRefuse && (f.Opened.Damage != "" || isRenamed); w.refused {
 			return
 		}
