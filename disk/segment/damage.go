@@ -244,8 +244,11 @@ func (r *recovery) zeroSector(sc *batchscan.Scanner, from, to int64) (bool, erro
 			return false, err
 		}
 		begins := at == from && end-at < lengthEnd && zeros(due[:min(end-at, 8)])
-		ends := end == to && end-at == 1 // of records without headers the last byte says so
-		if zeros(w[:end-at]) && !begins && !ends {
+		switch {
+		case begins || !zeros(w[:end-at]):
+		case end == to && end-at == 1: // A record without headers ends with a zero.
+			return sc.LacksLastByte(from, to)
+		default:
 			return true, nil
 		}
 		at = end

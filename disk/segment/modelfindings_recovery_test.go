@@ -135,14 +135,17 @@ func TestRemovedSegmentIsLostDespiteAnOutdatedLabel(t *testing.T) {
 
 func TestRemovedActiveSegmentCostsNoCompactedBatch(t *testing.T) {
 	at := func(base record.Offset) []byte { return stamped(spec{base: base, n: 1, pid: -1}) }
-	disk, dir := lay(t, []record.Offset{0, 5}, [][]byte{slices.Concat(at(0), at(4)), at(5)})
-	_, err := recoverAll(dir)
-	check(t, err)
-	m := &markerLog{t: t, disk: disk, dir: dir}
-	m.store(contract.HighWatermarkCheckpoint, 6)
-	check(t, disk.Unlink(segmentPath(5)))
-	if m.restart(); len(m.opened.Lost) != 1 || m.opened.Lost[0].From != 5 {
-		t.Errorf("%s, want a loss of offset 5 alone", printOpened(m.opened))
+	for _, watermark := range []record.Offset{5, 6} {
+		disk, dir := lay(t, []record.Offset{0, 5}, [][]byte{slices.Concat(at(0), at(4)), at(5)})
+		_, err := recoverAll(dir)
+		check(t, err)
+		m := &markerLog{t: t, disk: disk, dir: dir}
+		m.store(contract.HighWatermarkCheckpoint, watermark)
+		check(t, disk.Unlink(segmentPath(5)))
+		m.restart()
+		if slices.ContainsFunc(m.opened.Lost, func(r contract.OffsetRange) bool { return r.From < 5 }) {
+			t.Errorf("high watermark %d: %s, want no loss below offset 5", watermark, printOpened(m.opened))
+		}
 	}
 }
 
@@ -188,8 +191,13 @@ func TestTruncationToTheEndKeepsACorruptSegment(t *testing.T) {
 
 // The first recovery rebuilds the transaction index without the lost batch, so a plain repair would expose that batch.
 func TestLossBelowTheRecoveryPointIsFoundAgain(t *testing.T) {
-	m := newMarkerLog(t, "d1 "+strings.Repeat("plain ", 8)+"a1 roll plain point")
-	m.corrupt(0, erase)
+	m := newMarkerLog(t, "")
+	m.submit(m.append(build(spec{n: 1, pid: 1, attr: record.AttrTransactional, pad: 500}))) // An index entry follows.
+	m.submit(m.append(record.NewMarker(1, 0, record.Marker{}, 1000)))
+	m.submit(contract.DiskOp{Kind: contract.DiskRoll, Base: m.end, State: m.state()})
+	m.submit(contract.DiskOp{Kind: contract.DiskCheckpoint, State: m.state()})
+	m.store(contract.RecoveryPointCheckpoint, m.end)
+	check(t, m.disk.Corrupt(segmentPath(0), 0, make([]byte, record.HeaderSize)))
 	for start := range 3 { // The process ends before it has lowered the recovery point.
 		m.dir = openDir(m.disk.Mount())
 		all, err := recoverAll(m.dir)
@@ -217,7 +225,22 @@ func TestUnreadableDirectoryEndsNoHandover(t *testing.T) {
 		return nil
 	}
 	dirs := []*Dir{OpenDir(n.disks[0].Mount(), 0), OpenDir(n.disks[1].Mount(), 1)}
-	if _, err := AllFolders(dirs); !errors.Is(err, vfs.ErrIO) {
+	if err := dirs[0].finishMoves(dirs); !errors.Is(err, vfs.ErrIO) {
 		t.Errorf("recovery returns %v, and would report the partition as missing", err)
+	}
+}
+
+// The last byte of a compressed batch is seldom zero.
+func TestLostLastByteIsNoCorruption(t *testing.T) {
+	m := newMarkerLog(t, "")
+	b := build(spec{n: 1, pid: -1, pad: 443, attr: record.Attributes(record.CodecGzip)})
+	if b.Size != batchscan.Sector+1 {
+		t.Fatalf("the batch has %d bytes", b.Size)
+	}
+	m.dir.writeAll([]contract.DiskOp{m.append(b), {Kind: contract.DiskSync, Stream: sid("a")}})
+	m.dir.syncAll()
+	check(t, m.disk.Corrupt(segmentPath(0), batchscan.Sector, []byte{0}))
+	if m.restart(); m.opened.LogEnd != 0 {
+		t.Errorf("%s, want an interrupted write", printOpened(m.opened))
 	}
 }

@@ -370,6 +370,8 @@ func (r *recovery) goesOn(sc *batchscan.Scanner, b *record.Batch, next record.Of
 		}
 		return batchscan.Flaw(fmt.Sprintf("leader epoch %d is higher than the next batch's epoch %d", b.LeaderEpoch,
 			behind.LeaderEpoch))
+	case err == io.EOF && b.BaseOffset > l.next && b.NextOffset() == r.floor:
+		r.closes = true // A checkpoint confirms the offset now, and the name of the next segment will later.
 	case (err == io.EOF || next == record.NoOffset && errors.As(err, &f)) && b.BaseOffset > l.next:
 		// Nothing behind it vouches for the leap. A torn tail does not either: with the tail cut the next recovery would see none.
 		return batchscan.Flaw(fmt.Sprintf("base offset %d does not follow the previous offset %d", b.BaseOffset,

@@ -2,6 +2,7 @@ package batchscan
 
 import (
 	"bytes"
+	"errors"
 	"hash/crc32"
 
 	"odradek/core/record"
@@ -71,4 +72,22 @@ func (s *Scanner) WholeBut(pos int64, crc uint32) (bool, int64, error) {
 		sum = crc32.Update(sum, Castagnoli, []byte{0})
 	}
 	return sum == crc, end, nil
+}
+
+// LacksLastByte reports whether the bytes from pos to end are a batch that is intact but for a last byte of zero.
+func (s *Scanner) LacksLastByte(pos, end int64) (bool, error) {
+	b, err := s.Header(pos)
+	var flaw Flaw
+	if errors.As(err, &flaw) || err == nil && pos+int64(b.Size) != end {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	sum, err := s.sum(Castagnoli, pos+CRCFrom, end-1)
+	for last := byte(1); last != 0 && err == nil; last++ {
+		if crc32.Update(sum, Castagnoli, []byte{last}) == b.CRC {
+			return true, nil
+		}
+	}
+	return false, err
 }
