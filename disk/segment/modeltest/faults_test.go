@@ -2,8 +2,10 @@ package modeltest
 
 import (
 	"errors"
+	"path"
 	"slices"
 
+	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
@@ -16,6 +18,7 @@ type faults struct {
 	suspended bool // the model itself is using the disk
 	exiting   bool // see exit
 
+	lacksLabel  bool // a full disk has prevented the creation of a label
 	needsReboot bool // a failed sync has dropped names that the page cache still shows
 	// lostCache is set if the page cache was lost since the last complete recovery.
 	lostCache bool
@@ -68,6 +71,7 @@ func (w *world) fail(op memory.Op) error {
 	switch {
 	case w.oneIn(2):
 	case op.Kind == memory.OpWrite && w.oneIn(2), op.Kind == memory.OpCreate:
+		w.faults.lacksLabel = w.faults.lacksLabel || formats.IsLabel(path.Base(op.Path))
 		return vfs.ErrNoSpace
 	case op.Kind == memory.OpWrite && op.Len > 0:
 		w.disk.FailWrite(op.Path, w.rng.Int64N(op.Len))

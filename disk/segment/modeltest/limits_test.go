@@ -66,7 +66,7 @@ func (w *world) expectDamage(x wound, data []byte) bool {
 		return w.expectSegmentDamage(x, data, base)
 	case strings.HasSuffix(name, formats.TxnIndexSuffix):
 		base, _ = formats.ParseLog(strings.TrimSuffix(name, formats.TxnIndexSuffix) + formats.LogSuffix)
-		if _, next, hasLabel := w.placeOf(x, base); next != endless && !hasLabel { // limit 9
+		if _, next, hasLabel := w.placeOf(x, base); !hasLabel && (next != endless || w.faults.lacksLabel) { // limit 9
 			return false
 		}
 	case strings.HasSuffix(x.path, segment.JournalPath) || name == segment.JournalLink:
@@ -229,6 +229,12 @@ func (l *log) acceptInterruptedTruncation() {
 	if l.cut != nil && l.cut.To < l.cleanedTo { // The last batch may follow a gap, and then counts as corrupt.
 		l.harm.add(l, 0, endless)
 	}
+}
+
+// isLoss reports whether a range that recovery has found is no gap of compaction. An interrupted deletion can leave a
+// damaged segment without the label that tells them apart (limit 9).
+func (l *log) isLoss(r contract.OffsetRange) bool {
+	return !r.Gap || !l.compacted || r.To <= l.maxStart && l.harm.exists() && l.harm.touches(r.From, r.To)
 }
 
 // acceptBadSnapshot implements limit 5 for the deleted batches that only a damaged snapshot describes.

@@ -177,7 +177,7 @@ func (w *world) recovered(l *log, o *contract.Opened) {
 	l.acceptInterruptedTruncation()
 	l.start, l.lost, l.found = o.LogStart, nil, nil
 	for _, r := range o.Lost {
-		if !r.Gap || !l.compacted {
+		if l.isLoss(r) {
 			w.justifyLoss(l, r)
 			l.lost = append(l.lost, r)
 		}
