@@ -35,7 +35,8 @@ type mutantFlags struct {
 	again    string
 	list     bool
 	tests    bool
-	cases    int // of each property test
+	packages string // whose tests run
+	cases    int    // of each property test
 	memory   int64
 	patience float64
 
@@ -74,6 +75,7 @@ func mutantsCommand(args []string) error {
 		"test only the mutants with these numbers (comma-separated), whatever their earlier result")
 	set.BoolVar(&f.list, "list", false, "list the selected mutants, one per line, and exit")
 	set.BoolVar(&f.tests, "tests", false, "run the Go tests against mutants that no seed killed")
+	set.StringVar(&f.packages, "packages", testedPackages, "with --tests: the packages to test (comma-separated)")
 	set.IntVar(&f.cases, "cases", 1000, "with --tests: number of cases of each property test")
 	set.Int64Var(&f.memory, "memory", 2<<30, "simulator memory use, in bytes, at which a mutant counts as killed")
 	set.Float64Var(&f.patience, "patience", 1, "multiplier for the timeouts after which a mutant counts as hung")

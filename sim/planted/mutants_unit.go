@@ -19,9 +19,8 @@ import (
 // With --tests, the Go tests run against the mutants that no seed has killed. One binary for each package has all of
 // them. A test first runs with all active at once, because most tests detect none.
 
-// testedPackages are the patterns of the packages whose tests count.
-var testedPackages = []string{"./core/...", "./disk/...", "./internal/services/mirroring",
-	"./internal/services/healing"}
+// testedPackages are the patterns of the packages whose tests count by default.
+const testedPackages = "./core/...,./disk/...,./internal/services/mirroring,./internal/services/healing"
 
 // testTimeout ends a test that hangs with all mutants.
 const testTimeout = time.Minute
@@ -43,7 +42,7 @@ func (s *mutantSweep) runTests(ctx context.Context, t *tree) error {
 	if err := t.insertAllMutants(alive, nil); err != nil {
 		return err
 	}
-	tests, err := t.buildTests(ctx, alive)
+	tests, err := t.buildTests(ctx, strings.Split(s.f.packages, ","), alive)
 	for _, test := range tests {
 		var linked []int
 		for _, r := range s.log.inOrder() {
@@ -62,19 +61,19 @@ func (s *mutantSweep) runTests(ctx context.Context, t *tree) error {
 }
 
 // buildTests compiles the tests that link one of the mutants, and lists them with the generated tests first.
-func (t *tree) buildTests(ctx context.Context, mutants map[int]*mutant) (tests []goTest, err error) {
+func (t *tree) buildTests(ctx context.Context, patterns []string, mutants map[int]*mutant) ([]goTest, error) {
 	kinds, err := generated.Find(t.root)
 	if err != nil {
 		return nil, err
 	}
 	list := exec.CommandContext(ctx, "go", append([]string{"list", "-test", "-f",
-		`{{if eq .Name "main"}}{{.ImportPath}} {{join .Deps " "}}{{end}}`}, testedPackages...)...)
+		`{{if eq .Name "main"}}{{.ImportPath}} {{join .Deps " "}}{{end}}`}, patterns...)...)
 	list.Dir = t.root
 	packages, err := list.Output()
 	if err != nil {
 		return nil, fmt.Errorf("go list: %w", err)
 	}
-	var others []goTest
+	var tests, others []goTest
 	for line := range strings.Lines(strings.ReplaceAll(string(packages), "odradek/", "")) {
 		imports, linked := strings.Fields(line), false
 		for _, m := range mutants { // any order: one is enough
