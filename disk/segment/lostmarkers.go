@@ -79,7 +79,7 @@ func (r *recovery) settleAtGap(from, to record.Offset) error {
 // settleTransactions applies rules 2 to 4 to lost offsets of which nothing is known. inSegment reports whether they
 // belong to the segment that is being scanned, whose transaction index has not been rewritten yet.
 func (r *recovery) settleTransactions(from, to record.Offset, inSegment bool) (err error) {
-	if from = max(from, r.from); from >= to || r.txns.Len() == 0 {
+	if from = max(from, r.from); from >= to {
 		return nil
 	}
 	var indexed []stream.AbortedTxn
@@ -94,8 +94,13 @@ func (r *recovery) settleTransactions(from, to record.Offset, inSegment bool) (e
 	}
 	abortedLater, next := map[record.ProducerID]bool{}, from
 	for _, a := range indexed {
-		switch e := r.producers[a.Producer]; {
-		case e == nil || !e.Open || e.TxnFirst != a.First || a.Last < next:
+		e := r.producers[a.Producer]
+		hidesNoBatch := e == nil || !e.Open && e.Last().Offset < a.First
+		switch {
+		case a.Last < next:
+		case hidesNoBatch && a.Last < to: // A snapshot may still have the transaction as open.
+			r.aborted, next = append(r.aborted, a), a.Last+1
+		case e == nil || !e.Open || e.TxnFirst != a.First:
 		case a.Last < to:
 			r.endInLostRange(e, a.Last)
 			a.Stable, next = r.txns.Open(a.Last+1), a.Last+1

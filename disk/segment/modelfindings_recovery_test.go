@@ -244,3 +244,18 @@ func TestLostLastByteIsNoCorruption(t *testing.T) {
 		t.Errorf("%s, want an interrupted write", printOpened(m.opened))
 	}
 }
+
+// Compaction has removed the aborted batch, so only the snapshot at offset 2 has its transaction as open.
+func TestLostAbortOutlivesItsCompactedTransaction(t *testing.T) {
+	m := newMarkerLog(t, "d1 plain roll a1 point")
+	plain := m.starts[1]
+	data, _ := m.disk.Peek(segmentPath(0))
+	check(t, m.dir.replaceFile(segmentPath(0), bytes.Clone(data[plain:]), true))
+	check(t, m.disk.Unlink("orders-0/"+m.dir.logs[sid("a")].files.segs[0].label))
+	check(t, m.disk.Unlink(segmentPath(2)))
+	for start := range 3 {
+		if m.restart(); len(m.opened.Lost) != 1 || m.opened.Lost[0].From != 2 {
+			t.Fatalf("start %d: %s, want a loss of offset 2 alone", start, printOpened(m.opened))
+		}
+	}
+}
