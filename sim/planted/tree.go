@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // tree is a copy of the source. Bugs are planted in it one after another; the tree itself is never touched.
@@ -35,7 +36,8 @@ func copyTree(from string) (*tree, error) {
 	t := &tree{from: from, root: root, pristine: map[string]string{}}
 	for name := range strings.SplitSeq(strings.TrimSuffix(string(list), "\x00"), "\x00") {
 		data, err := os.ReadFile(filepath.Join(from, name))
-		if errors.Is(err, fs.ErrNotExist) { // removed, and git not told yet
+		// Git also lists removed files, and symbolic links to directories.
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EISDIR) {
 			continue
 		}
 		to := filepath.Join(root, name)

@@ -92,7 +92,8 @@ func selectTests(root string, dirs []string) ([]generated.Test, error) {
 			}
 		}
 		if !found {
-			return nil, fmt.Errorf("%q has no generated test; name a directory of the module, such as core/group", arg)
+			return nil, fmt.Errorf("%q has no generated test; name a directory relative to the root of the "+
+				"repository, such as core/group", arg)
 		}
 	}
 	return selected, nil

@@ -91,6 +91,8 @@ func (s *session) run(ctx context.Context, tests []generated.Test, duration time
 	case s.count(passed)+s.count(failed) == 0:
 		return errors.New("every test was skipped")
 	}
+	fmt.Fprintf(s.out, "%d passed, %d failed, %d skipped\n", s.count(passed), s.count(failed),
+		s.count(skipped)+s.count(notRun))
 	return nil
 }
 
@@ -170,6 +172,4 @@ func (s *session) report() {
 		}
 		fmt.Fprintf(s.out, "%15s  %v\n", result, p.Test)
 	}
-	fmt.Fprintf(s.out, "%d passed, %d failed, %d skipped\n", s.count(passed), s.count(failed),
-		s.count(skipped)+s.count(notRun))
 }

@@ -181,7 +181,7 @@ func (s *Story) reportPartitions() {
 			before, after := h.states[epochs[i-1]], h.states[epochs[i]]
 			for _, c := range changesOf(before, after, h.topic) {
 				if reported[c] == nil {
-					reported[c] = s.reportChange(c, after, h.findDecision(before, after))
+					reported[c] = s.reportChange(c, after, s.decisionAbout(c.from, h.findDecision(before, after)))
 				}
 				reported[c].Partitions = append(reported[c].Partitions, id.Partition)
 			}
@@ -233,6 +233,22 @@ func (h *history) findDecision(before, after *state) (first *Happening) {
 		}
 	}
 	return first
+}
+
+// decisionAbout returns a decision with the fencing of a node as its cause, if the same step has fenced several nodes.
+func (s *Story) decisionAbout(id record.NodeID, decided *Happening) *Happening {
+	if decided == nil || decided.cause == nil || decided.cause.Other == id {
+		return decided
+	}
+	for _, h := range s.Happenings {
+		isSameStep := h.run == decided.run && h.Place == decided.Place
+		if isSameStep && h.Kind == Fenced && h.Other == id {
+			own := *decided
+			own.cause = h
+			return &own
+		}
+	}
+	return decided
 }
 
 func (s *Story) reportChange(c change, after *state, decided *Happening) *Happening {

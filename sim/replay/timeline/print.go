@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"odradek/core/recording"
+	"odradek/sim/replay"
 )
 
 // Filter selects the events to print.
@@ -64,6 +65,9 @@ func (s *Story) Summary() (lines []string) {
 func replayingRelease(h *recording.Head) string {
 	if h.Release == "(devel)" { // a build of 0.5.0 or earlier without Git
 		return "odradek 0.7.0, which also replays the unnumbered builds of earlier releases"
+	}
+	if h.Release == replay.Simulated {
+		return "the binary that saved the run"
 	}
 	return "the release that wrote the recording, " + releaseOf(h)
 }

@@ -162,7 +162,7 @@ func (r *reader) reportStop() {
 		r.run.Differs = true
 		h.Text = fmt.Sprintf("the replay diverges: this binary makes a different decision than the recorded binary "+
 			"(%s) did at event %d",
-			releaseOf(head), r.run.Events)
+			releaseOf(head), r.node.Events())
 		h.Lines = r.stepLines()
 	case replay.Panics:
 		r.run.stopped = r.run.stopped || !r.player.Step.Ended
