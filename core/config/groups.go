@@ -75,11 +75,15 @@ func (n *Node) readGroups(v *values) {
 	n.readStreams(v)
 }
 
+// TimeoutCheckKey is the property with the interval between checks for transactions that have timed out.
+const TimeoutCheckKey = "transaction.abort.timed.out.transaction.cleanup.interval.ms"
+
 func (n *Node) readTransactions(v *values) {
 	const replicas = "transaction.state.log.replication.factor"
 	n.VerifiesTransactions = v.flag("transaction.partition.verification.enable")
 	n.Transactions = Transactions{
 		MaxTimeoutMs:        int32(v.long("transaction.max.timeout.ms")),
+		TimeoutCheckMs:      v.long(TimeoutCheckKey),
 		ExpirationMs:        v.long("transactional.id.expiration.ms"),
 		ExpiryCheckMs:       v.long("transaction.remove.expired.transaction.cleanup.interval.ms"),
 		Partitions:          int32(v.long("transaction.state.log.num.partitions")),

@@ -93,6 +93,7 @@ type Groups struct {
 // Transactions is what holds for transactional ids.
 type Transactions struct {
 	MaxTimeoutMs        int32
+	TimeoutCheckMs      int64
 	ExpirationMs        int64
 	ExpiryCheckMs       int64
 	Partitions          int32

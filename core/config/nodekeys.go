@@ -669,6 +669,9 @@ var NodeKeys = slices.Concat([]Key{
 	{Name: PolicyRulesKey, Type: List, Internal: true, Optional: true,
 		Doc: "Comma-separated bounds on the partitions, replication factor and properties of topics, such as " +
 			"replication.factor>=3."},
+	{Name: TimeoutCheckKey, Type: Int, Default: "10000", Min: 1, Max: math.MaxInt32,
+		Doc: "Interval in milliseconds between checks for transactions that have timed out. A producer can still " +
+			"commit until the next check."},
 	{Name: "transaction.max.timeout.ms", Type: Int, Default: "900000", Min: 1, Max: math.MaxInt32,
 		Doc: "Maximum transaction timeout in milliseconds that a producer can request."},
 	{Name: "transaction.partition.verification.enable", Type: Bool, Default: "true",

@@ -203,7 +203,7 @@ func (s *Shard) add(in *coordinator.In, id string, producer coordinator.Producer
 		return code
 	}
 	if isNew {
-		s.setTimer(t, in.Mono+int64(t.timeoutMs)*millisecond, out)
+		s.setTimeout(t, in.Mono+int64(t.timeoutMs)*millisecond, out)
 	}
 	return errNone
 }

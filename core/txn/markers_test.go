@@ -251,3 +251,14 @@ func TestStoredFormatMatchesKafka(t *testing.T) {
 		t.Error("an invalid state was accepted")
 	}
 }
+
+func TestLateTransactionLastsUntilTheNextCheck(t *testing.T) {
+	b := newBroker(t, 2)
+	b.config.TimeoutCheckMs = 70_000 + b.in.Mono/millisecond
+	b.failover()
+	beginTransaction(b, 2) // with a timeout of 60 seconds
+	b.advance(69_000)
+	b.wantState(Ongoing)
+	b.advance(2_000)
+	b.wantState(PrepareAbort)
+}

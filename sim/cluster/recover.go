@@ -36,7 +36,8 @@ func (n *Node) recoverDirs() ([]contract.Event, error) {
 	boot.ComparesClocks = n.W.Opt.Groups.WallSpeed <= 1
 	p.Incarnation, n.Incarnations = boot.Incarnation, append(n.Incarnations, boot.Incarnation)
 	n.ids.Bytes(boot.Seed[:])
-	boot.Config = slices.Concat(n.identity(), n.W.Opt.Node, n.Settings)
+	promptAborts := []contract.KeyValue{{Key: config.TimeoutCheckKey, Value: "1"}} // The oracles expect no delay.
+	boot.Config = slices.Concat(n.identity(), n.W.Opt.Node, n.Settings, promptAborts)
 	if n.W.Opt.Nodes[n.ID].Kafkas {
 		boot.Config = append(boot.Config, scenario.KafkaHeartbeatTiming()...)
 	}

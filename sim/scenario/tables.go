@@ -51,7 +51,7 @@ var notDrawn = [...]struct{ reason, patterns string }{
 		metadata.log.dir cordoned.log.dirs quota.window.size.seconds
 		*message.timestamp.*.max.ms *min.compaction.lag.ms group.consumer.assignors delegation.token.*secret.key
 		group.streams.rack.aware.assignment.tags group.streams.max.size group.share.min.*
-		group.share.max.share.sessions replica.fetch.min.bytes`},
+		group.share.max.share.sessions replica.fetch.min.bytes transaction.abort.timed.out.*`},
 }
 
 // whyNotDrawn returns the reason why a property is not drawn from its table, or "".
@@ -101,11 +101,11 @@ func drawValue(rng *prng.Source, k *config.Key) string {
 	return strconv.FormatInt(min(max(Pick(rng, least, value), k.Min), cmp.Or(k.Max, math.MaxInt64)), 10)
 }
 
-// seededKeys omits the properties of Iceberg tables and the number of fetchers. Every property in a table consumes
-// random numbers even if it is never set, so including them would change the runs of the planted bugs' recorded seeds.
+// seededKeys omits some properties that are not drawn. Every property in a table consumes random numbers even if it is
+// never set, so including them would change the runs of the planted bugs' recorded seeds.
 func seededKeys(table []config.Key) []config.Key {
 	return slices.DeleteFunc(slices.Clone(table), func(k config.Key) bool {
-		return config.IcebergKey(k.Name) || k.Name == fetchersKey
+		return config.IcebergKey(k.Name) || k.Name == fetchersKey || k.Name == config.TimeoutCheckKey
 	})
 }
 

@@ -39,7 +39,7 @@ func (h *Host) transactionConfig() txn.Config {
 	t := &h.Config.Transactions
 	return txn.Config{MaxTimeoutMs: t.MaxTimeoutMs, ExpirationMs: t.ExpirationMs, ExpiryCheckMs: t.ExpiryCheckMs,
 		MaxOpen: h.Config.Limits.Of(txn.DefaultMaxOpen), FirstEpoch: t.FirstEpoch, Limits: h.Config.Limits,
-		Budget: h.GroupBudget()}
+		TimeoutCheckMs: t.TimeoutCheckMs, Budget: h.GroupBudget()}
 }
 
 func (h *Host) interceptTransactionRequest(r *contract.Request) bool {
