@@ -176,7 +176,10 @@ func (l *Leader) fetchedReplica(req *api.FetchRequest, p *api.FetchPartition) (*
 		return l.replica.ReplicaFor(p.Topic, record.UUID{}, p.Partition)
 	}
 	t, ok := l.Committed.TopicByID(p.TopicID)
-	if !ok {
+	switch {
+	case !ok && p.Topic != "": // It was deleted during the session. franz-go reports an unknown ID to the application.
+		return nil, errcode.UnknownTopicOrPartition
+	case !ok:
 		return nil, errcode.UnknownTopicID
 	}
 	p.Topic = t.Name
