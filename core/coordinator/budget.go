@@ -24,8 +24,9 @@ type Budget struct {
 	reserved int64             // the sum of all reservations, which is a part of used
 	accounts map[account]int64 // the reserved bytes of each account; no value is 0
 
-	rejected        client // the rejected client with the highest load
+	rejected        client // the recently rejected client with the highest load
 	rejectedUntilMs int64  // on the monotonic clock
+	namedUntilMs    int64  // like rejectedUntilMs, but only for that client
 }
 
 // account stands for all clients that match its fields that are not empty.
@@ -180,10 +181,11 @@ func (m *Memory) Spend(in *In, r *Request, id string, out *Out, handle func()) b
 }
 
 func (b *Budget) reject(in *In, c client, out *Out) {
-	if b.load(c) >= b.load(b.rejected) {
-		b.rejected = c
+	nowMs := in.Mono / 1_000_000
+	b.rejectedUntilMs = nowMs + RecentRejectionMs
+	if nowMs >= b.namedUntilMs || b.load(c) >= b.load(b.rejected) {
+		b.rejected, b.namedUntilMs = c, b.rejectedUntilMs
 	}
-	b.rejectedUntilMs = in.Mono/1_000_000 + RecentRejectionMs
 	out.Limit = limit.Reached{Name: "bytes of memory for groups, offsets and transactional IDs", Value: int(b.Share),
 		Remedy: fmt.Sprintf("the broker rejects new ones of %s: make that application reuse its group IDs and "+
 			"transactional IDs, and delete its unused groups, or give the node more memory", b.rejected)}

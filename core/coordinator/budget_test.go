@@ -60,6 +60,11 @@ func TestTheLargestRejectedClientIsNamed(t *testing.T) {
 	if got := budget.Rejects(0); got != "client ID flood at host" {
 		t.Errorf("the budget names %q", got)
 	}
+	later := &In{Mono: RecentRejectionMs * 1_000_000} // The flood has ended.
+	m.Spend(later, &Request{ClientID: "billing", Subject: access.Subject{Host: "host"}}, "new", &Out{}, func() {})
+	if got := budget.Rejects(RecentRejectionMs); got != "client ID billing at host" {
+		t.Errorf("after the flood, the budget names %q", got)
+	}
 }
 
 func TestAccountsMatchTheReservations(t *testing.T) {

@@ -155,7 +155,7 @@ func (s *Server) admit(p place) (kind, error) {
 	switch {
 	case !p.inside && n >= s.cfg.MaxConnections:
 		return kindLimit, fmt.Errorf("%d connections are open; raise max.connections or close unused connections", n)
-	case s.freeSockets() <= s.reservedSockets():
+	case s.clientSockets() <= 0:
 		return kindLimit, errSockets(s.files)
 	case p.inside:
 	case ours >= most && override:

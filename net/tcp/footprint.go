@@ -2,7 +2,6 @@ package tcp
 
 import (
 	"fmt"
-	"net"
 	"strings"
 	"time"
 
@@ -42,8 +41,7 @@ type connectionMemory struct {
 	onProbation int64             // the part of bytes that does not count against other connections yet
 	perClient   map[clientKey]int // the connections that have sent a request
 
-	refusedHost string // the address that was refused last
-	refusedAt   time.Time
+	refusedAt time.Time
 }
 
 func footprint(l listener) int64 {
@@ -55,7 +53,17 @@ func footprint(l listener) int64 {
 
 // hasRoom reports whether a kind of peer can connect. The caller holds mu.
 func (s *Server) hasRoom(sixteenths int64) bool {
-	return s.hasMemory(sixteenths) && s.freeSockets()-s.reservedSockets() >= int(16-sixteenths)*s.socketsPerKind()
+	return s.hasMemory(sixteenths) && s.clientSockets() > int(16-sixteenths)*s.socketsPerKind()
+}
+
+// clientSockets returns the number of descriptors that clients can still use. The connections on probation use the
+// reserve, so a flood of them displaces no other client. The caller holds mu.
+func (s *Server) clientSockets() int {
+	n := s.freeSockets() - s.reservedSockets()
+	for _, waiting := range s.probations { // any order: summed
+		n += len(waiting)
+	}
+	return n
 }
 
 // hasMemory reports whether connections use less than some sixteenths of their memory. The caller holds mu.
@@ -64,7 +72,10 @@ func (s *Server) hasMemory(sixteenths int64) bool {
 }
 
 // socketsPerKind returns the number of descriptors that each kind of peer leaves to the next one.
-func (s *Server) socketsPerKind() int { return min(s.cfg.MaxSockets/128, maxClientProbations) }
+func (s *Server) socketsPerKind() int {
+	least := min(s.cfg.MaxSockets/32, 2) // a client needs a connection for its metadata, and one for its work
+	return min(max(s.cfg.MaxSockets/128, least), maxClientProbations)
+}
 
 // hasRoomForAddress reports whether any client can connect from an address. The caller holds mu.
 func (s *Server) hasRoomForAddress(host string) bool {
@@ -111,22 +122,32 @@ func (m *connectionMemory) release(p place) {
 	}
 }
 
-func (s *Server) noteMemoryRefusal(peer string) {
+func (s *Server) noteMemoryRefusal() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.memory.refusedHost, _, _ = net.SplitHostPort(peer)
 	s.memory.refusedAt = time.Now()
 }
 
-// RefusedAddress returns the address whose connection was last refused for lack of room. It returns "" if that was
-// not recently, or if there is room for all clients again.
-func (s *Server) RefusedAddress() string {
+// CrowdingClient describes the address with the most connections, and its client ID if one has most of them. It returns
+// "" if no connection was recently refused for lack of room, or if there is room for all clients again.
+func (s *Server) CrowdingClient() string {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if s.hasRoom(forAll) || time.Since(s.memory.refusedAt) > recentRefusal {
 		return ""
 	}
-	return s.memory.refusedHost
+	host := "an unknown address"
+	for other, n := range s.perIP { // any order: any of the largest will do
+		if n > s.perIP[host] {
+			host = other
+		}
+	}
+	for client, n := range s.memory.perClient { // any order: at most one matches
+		if client.host == host && 2*n > s.perIP[host] {
+			return fmt.Sprintf("client ID %s at %s", client.pattern, host)
+		}
+	}
+	return host
 }
 
 // errNoRoom explains why hasRoomForAddress has failed. The caller holds mu.

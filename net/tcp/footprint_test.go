@@ -47,8 +47,8 @@ func TestLastConnectionMemoryIsForOtherClients(t *testing.T) {
 				t.Errorf("one application has opened %d connections", n)
 			}
 			log.expect(t, "give the node more memory")
-			if got := s.RefusedAddress(); got != "127.0.0.1" {
-				t.Errorf("the refused address is %q", got)
+			if got := s.CrowdingClient(); got != "client ID leak-* at 127.0.0.1" {
+				t.Errorf("the crowding client is %q", got)
 			}
 			if n := connectAll(t, s, func(int) string { return "billing" }); n != sixteenth {
 				t.Errorf("another application has opened %d connections", n)
@@ -67,7 +67,7 @@ func TestLastConnectionMemoryIsForOtherClients(t *testing.T) {
 			}
 			s.each(func(c *conn) { c.close(fault{}) })
 			eventually(t, "release of the memory", func() bool { return s.Usage().Connections == 0 })
-			if s.RefusedAddress() != "" || s.memory.onProbation != 0 || len(s.memory.perClient) != 0 {
+			if s.CrowdingClient() != "" || s.memory.onProbation != 0 || len(s.memory.perClient) != 0 {
 				t.Errorf("without connections, the memory is %+v", s.memory)
 			}
 		}
@@ -83,7 +83,7 @@ func TestLastDescriptorsAreForOtherClients(t *testing.T) {
 			}
 		}
 		log.expect(t, "ulimit")
-		if b.server.RefusedAddress() == "" {
+		if b.server.CrowdingClient() == "" {
 			t.Error("health does not learn of the refusal")
 		}
 		for _, id := range []string{"billing", "odradek"} {
@@ -112,5 +112,24 @@ func TestSilentConnectionsDoNotKeepAdministratorsOut(t *testing.T) {
 	}
 	if open > maxClientProbations {
 		t.Errorf("%d connections are on probation", open)
+	}
+}
+
+func TestSmallDescriptorLimitKeepsRoomForAdministrators(t *testing.T) {
+	b, _ := start(t, Config{MaxSockets: 100, InterBroker: "PLAINTEXT"}, 0)
+	connectAll(t, b.server, func(int) string { return "leak" })
+	if !connectAs(t, b.server, "adminclient-1") {
+		t.Error("an administrator is refused")
+	}
+}
+
+func TestSilentConnectionsTakeNoDescriptorsOfBystanders(t *testing.T) {
+	b, _ := start(t, Config{MaxSockets: 1024, InterBroker: "PLAINTEXT", Borrowed: func() int { return 820 }}, 0)
+	connectAll(t, b.server, func(int) string { return "leak" })
+	for range b.server.reservedSockets()/4 - 1 { // all but one of the places on probation
+		dial(t, b.server)
+	}
+	if !connectAs(t, b.server, "billing") {
+		t.Error("a bystander is refused")
 	}
 }

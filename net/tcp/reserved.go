@@ -148,7 +148,7 @@ func (c *conn) logRefusal(p *probation) {
 func (s *Server) logRefusal(k kind, refusal error, peer, listener string) {
 	s.refusedConns.Add(1)
 	if k == kindConnectionMemory {
-		s.noteMemoryRefusal(peer)
+		s.noteMemoryRefusal()
 	}
 	s.lines.write(slog.LevelWarn, k, "connection refused: "+refusal.Error(), "peer", peer, "listener", listener)
 }

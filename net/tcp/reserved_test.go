@@ -33,8 +33,10 @@ func TestFollowersPassTheLimitsOfASharedListener(t *testing.T) {
 		} {
 			limits.InterBroker, limits.Security, limits.Responders = "PLAINTEXT", cfg.Security, cfg.Responders
 			b, log := start(t, limits, 0)
-			for range clients {
-				dial(t, b.server).roundTrip(metadata())
+			for i := range clients { // Only small administrators can use the last descriptors.
+				if !connectAs(t, b.server, "odradek-"+string(rune('x'+i%2))) {
+					t.Fatalf("client %d is refused below the limit", i)
+				}
 			}
 			for id, req := range map[string]kmsg.Request{"app": kmsg.NewPtrApiVersionsRequest(),
 				"node-2-fetch": produce(10, 1)} { // any order

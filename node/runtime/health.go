@@ -154,8 +154,8 @@ func (n *Node) reportedTroubles() (list []trouble.Trouble) {
 	if n.server == nil {
 		return list
 	}
-	if address := n.server.RefusedAddress(); address != "" {
-		list = append(list, trouble.RefusesConnections(int32(n.cfg.NodeID), address))
+	if client := n.server.CrowdingClient(); client != "" {
+		list = append(list, trouble.RefusesConnections(int32(n.cfg.NodeID), client))
 	}
 	return list
 }

@@ -55,9 +55,9 @@ func GroupsFull(id int32, rejected string) Trouble {
 }
 
 // RefusesConnections returns the problem of a broker whose memory or descriptors for connections are used up.
-func RefusesConnections(id int32, address string) Trouble {
+func RefusesConnections(id int32, client string) Trouble {
 	return Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("connection-memory ", id),
 		Text:   fmt.Sprintf("broker %d has used up its memory or file descriptors for connections", id),
-		Effect: "the broker rejects new connections, most recently from " + address,
+		Effect: "the broker rejects new connections; the most are open from " + client,
 		Next:   "docs/operations/sizing.md#connections"}
 }
