@@ -133,8 +133,10 @@ func (l *Ledger) Result() Result {
 		if e.acknowledged && e.copies == 0 {
 			result.Lost++
 		}
-		if !answered || l.awaitsConsumer(r, e) {
+		if !answered {
 			result.Stuck++
+		} else if l.awaitsConsumer(r, e) {
+			result.Unread++
 		}
 		if e.sent.Before(l.began) {
 			before = before || e.acknowledged

@@ -44,7 +44,7 @@ func TestResultCountsEachAnomaly(t *testing.T) {
 	l.Read(Record{"read", 1}, at(190))
 	l.Error("closed")
 
-	want := Result{Acknowledged: 8, Lost: 1, Repeated: 2, Reordered: 1, Stuck: 2, Failed: []string{"rejected"},
+	want := Result{Acknowledged: 8, Lost: 1, Repeated: 2, Reordered: 1, Stuck: 1, Unread: 1, Failed: []string{"rejected"},
 		Errors: []string{"closed"}, WriteStall: 3 * time.Second, ReadStall: 5 * time.Second}
 	if got := l.Result(); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
@@ -107,6 +107,7 @@ func TestCompare(t *testing.T) {
 		"one run of Kafka is as bad": {bad, []Result{{}, bad, {}}, all, 0},
 		"another anomaly with Kafka": {Result{Lost: 1}, []Result{{Repeated: 1}}, all, 1},
 		"another error with Kafka":   {Result{Failed: bad.Failed}, []Result{{Errors: bad.Errors}}, all, 1},
+		"a stuck write with Kafka":   {Result{Unread: 1}, []Result{{Stuck: 1}}, all, 1},
 		"stall at the allowance":     {Result{WriteStall: 3 * time.Second}, []Result{bad}, all, 0},
 		"stall beyond the allowance": {Result{WriteStall: 3*time.Second + 1}, []Result{bad}, all, 1},
 		"not exercised":              {Result{NotExercised: "no traffic"}, clean, all, 1},

@@ -16,7 +16,8 @@ type Result struct {
 	Lost         int           // acknowledged records that no partition holds
 	Repeated     int           // copies of a record beyond the first
 	Reordered    int           // records that a partition holds after a record that was sent later
-	Stuck        int           // writes that were never answered, and stored records that the consumer never received
+	Stuck        int           // writes that were never answered
+	Unread       int           // stored records that the consumer never received
 	Failed       []string      // the errors of writes
 	Errors       []string      // the consumer's errors, and the exit of the application
 	WriteStall   time.Duration // the longest time from a send to its acknowledgement or error
@@ -24,7 +25,7 @@ type Result struct {
 	NotExercised string        // why the result says nothing about the event; empty if it does
 }
 
-// Rules select what Compare checks in addition to lost records, stuck records and errors.
+// Rules select what Compare checks in addition to lost, stuck and unread records, and errors.
 type Rules struct {
 	Repeated, Reordered, Stalls bool
 }
@@ -45,7 +46,8 @@ func Compare(ours Result, kafka []Result, rules Rules) (findings []string) {
 		}
 	}
 	count("lost records", true, func(r Result) int { return r.Lost })
-	count("stuck records", true, func(r Result) int { return r.Stuck })
+	count("stuck writes", true, func(r Result) int { return r.Stuck })
+	count("unread records", true, func(r Result) int { return r.Unread })
 	count("failed writes", true, func(r Result) int { return len(r.Failed) })
 	count("other errors", true, func(r Result) int { return len(r.Errors) })
 	count("repeated records", rules.Repeated, func(r Result) int { return r.Repeated })

@@ -28,15 +28,16 @@ Columns:
   lost       acknowledged records that no partition holds
   repeated   copies of a record beyond the first
   reordered  records that a partition holds after a record that was sent later
-  stuck      writes that were never answered, and stored records that were never consumed
+  stuck      writes that were never answered
+  unread     stored records that were never consumed
   failed     writes that have returned an error to the application
   errors     errors of the consumer, and the exit of the application
   write      the longest time in seconds from a send to its acknowledgement or error
   read       the longest time in seconds from a send until the consumer receives the record
 
-Exit code 1: a cell was not exercised, or has lost records, stuck records, failed writes or errors
-where Kafka has none, or a stall that exceeds Kafka's by more than a second. With idempotence,
-repeated and reordered records count too.`,
+Exit code 1: a cell was not exercised, or has lost, stuck or unread records, failed writes or
+errors where Kafka has none, or a stall that exceeds Kafka's by more than a second. With
+idempotence, repeated and reordered records count too.`,
 	Run:           runMatrix,
 	Grace:         harness.Grace,
 	KeepOnFailure: true,
@@ -91,9 +92,20 @@ func runMatrix(ctx context.Context, env *harness.Env) error {
 		}
 	}
 	if failures == nil {
-		fmt.Printf("All %d cells have passed.\n", len(selected)*len(m.variants))
+		fmt.Printf("All %d cells have passed%s.\n", len(selected)*len(m.variants), m.reservation())
 	}
 	return failures
+}
+
+// reservation completes the line of a success with what the run has not compared.
+func (m *matrix) reservation() string {
+	switch {
+	case m.sample:
+		return " without a run of Kafka, and apart from stalls and timeouts"
+	case !m.timed:
+		return " apart from stalls"
+	}
+	return ""
 }
 
 func (m *matrix) prepareVariants(ctx context.Context, env *harness.Env) error {
@@ -199,12 +211,12 @@ func (m *matrix) measure(ctx context.Context, e event, variants []variant, kafka
 }
 
 func printResults(variants []variant, results []ledger.Result) {
-	const row = "  %-24v %12v %5v %8v %9v %5v %6v %6v %5v %5v\n"
+	const row = "  %-24v %12v %5v %8v %9v %5v %6v %6v %6v %5v %5v\n"
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%.1f", d.Seconds()) }
-	fmt.Printf(row, "client", "acknowledged", "lost", "repeated", "reordered", "stuck", "failed", "errors",
-		"write", "read")
+	fmt.Printf(row, "client", "acknowledged", "lost", "repeated", "reordered", "stuck", "unread", "failed",
+		"errors", "write", "read")
 	for i, r := range results {
-		fmt.Printf(row, variants[i], r.Acknowledged, r.Lost, r.Repeated, r.Reordered, r.Stuck, len(r.Failed),
+		fmt.Printf(row, variants[i], r.Acknowledged, r.Lost, r.Repeated, r.Reordered, r.Stuck, r.Unread, len(r.Failed),
 			len(r.Errors), seconds(r.WriteStall), seconds(r.ReadStall))
 	}
 	for i, r := range results {
