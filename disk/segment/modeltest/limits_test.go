@@ -57,6 +57,13 @@ func (h *harm) add(l *log, from, to record.Offset) {
 	}
 }
 
+// truncate records that a log now ends earlier. No later batch bounds the offsets of a corrupt last one.
+func (h *harm) truncate(end record.Offset) {
+	if h.hit.From < end && end <= h.hit.To {
+		h.reach.To = endless
+	}
+}
+
 // expectDamage records what a wound may cause. It returns false for a wound that cannot be detected.
 func (w *world) expectDamage(x wound, data []byte) bool {
 	name := path.Base(x.path)

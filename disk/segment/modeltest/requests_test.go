@@ -170,6 +170,7 @@ func (w *world) truncated(l *log, o *contract.Opened) {
 			}
 		}
 		l.history = l.below(min(o.LogEnd, op.To))
+		l.harm.truncate(l.end)
 	}
 	if o.LogEnd != l.end || o.LogStart > l.start {
 		w.Fatalf("%v: the truncation has left [%d,%d)", l, o.LogStart, o.LogEnd)
