@@ -218,9 +218,10 @@ func (w *world) acceptJournalDamage() {
 	isReported := d.reported || len(w.p.dirs[d.journalDir].KeptJournals()) > 0
 	for _, l := range w.logs {
 		switch {
-		case l.dir != d.journalDir || !isReported && !d.undetectable:
+		case !isReported && !d.undetectable:
 		case l.voidsEntries && (d.only == nil || d.undetectable):
-			w.refused = true // The lost record may be the one that invalidates earlier entries.
+			w.refused = true // The lost record may be the one that invalidates earlier entries, also of a moved log.
+		case l.dir != d.journalDir:
 		case d.only == nil || d.only == l || d.undetectable:
 			l.harm.add(l, 0, endless)
 			l.durable, l.inFile = min(l.durable, l.floor), 0
