@@ -197,10 +197,13 @@ func TestCulpritsFailAlone(t *testing.T) {
 		has := func(id int) bool { return slices.Contains(ids, id) }
 		return !has(2) && !has(7) && !(has(4) && has(5))
 	}
-	if got := culprits([]int{1, 2, 3, 4, 5, 6, 7}, passes); !slices.Equal(got, []int{2, 7}) {
+	among := func(ids ...int) []int {
+		return slices.Collect(func(yield func(int) bool) { culprits(ids, passes, yield) })
+	}
+	if got := among(1, 2, 3, 4, 5, 6, 7); !slices.Equal(got, []int{2, 7}) {
 		t.Errorf("found %v, want 2 and 7", got)
 	}
-	if got := culprits([]int{3}, passes); got != nil {
+	if got := among(3); got != nil {
 		t.Errorf("found %v, although its second run has passed", got)
 	}
 }

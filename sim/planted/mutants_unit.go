@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"os"
 	"os/exec"
 	"path"
@@ -50,7 +51,7 @@ func (s *mutantSweep) runTests(ctx context.Context, t *tree) error {
 				linked = append(linked, r.id)
 			}
 		}
-		for _, id := range s.killedBy(ctx, t, test, linked) {
+		for id := range s.killedBy(ctx, t, test, linked) {
 			r := s.log.results[id]
 			r.test, r.testKind = test.String(), string(test.Kind)
 			err = errors.Join(err, s.log.add(r))
@@ -104,34 +105,36 @@ func (t *tree) buildTests(ctx context.Context, patterns []string, mutants map[in
 
 func (t *tree) testBinary(dir string) string { return filepath.Join(t.root, dir, "mutants.test") }
 
-// killedBy returns those of the mutants that fail a test on their own.
-func (s *mutantSweep) killedBy(ctx context.Context, t *tree, test goTest, ids []int) []int {
-	limit := testTimeout
-	passes := func(ids []int) bool { return s.passes(ctx, t, test, ids, limit) }
-	if len(ids) == 0 || passes(ids) {
-		return nil
+// killedBy yields those of the mutants that fail a test on their own. An interrupted run keeps the ones it has found.
+func (s *mutantSweep) killedBy(ctx context.Context, t *tree, test goTest, ids []int) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		limit := testTimeout
+		passes := func(ids []int) bool { return s.passes(ctx, t, test, ids, limit) }
+		if len(ids) == 0 || passes(ids) {
+			return
+		}
+		began := time.Now()
+		if !passes(nil) {
+			fmt.Printf("%v does not count, because it fails or times out without a mutant\n", test)
+			return
+		}
+		limit = 3*time.Since(began) + 3*time.Second
+		culprits(ids, passes, yield)
 	}
-	began := time.Now()
-	if !passes(nil) {
-		fmt.Printf("%v does not count, because it fails or times out without a mutant\n", test)
-		return nil
-	}
-	limit = 3*time.Since(began) + 3*time.Second
-	return culprits(ids, passes)
 }
 
-// culprits returns the members of a failing group that also fail alone. It splits only the halves that fail.
-func culprits(ids []int, passes func([]int) bool) (found []int) {
+// culprits yields the members of a failing group that also fail alone, and returns false if yield has. It splits only
+// the halves that fail.
+func culprits(ids []int, passes func([]int) bool, yield func(int) bool) bool {
 	for half := range slices.Chunk(ids, (len(ids)+1)/2) {
-		switch {
-		case passes(half):
-		case len(half) == 1:
-			found = append(found, half...)
-		default:
-			found = append(found, culprits(half, passes)...)
+		if passes(half) {
+			continue
+		}
+		if len(half) == 1 && !yield(half[0]) || len(half) > 1 && !culprits(half, passes, yield) {
+			return false
 		}
 	}
-	return found
+	return true
 }
 
 // passes runs a test with some mutants active. After an interruption, every test passes.
