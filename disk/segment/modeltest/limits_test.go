@@ -234,6 +234,9 @@ func (l *log) acceptInterruptedTruncation() {
 	if l.cut != nil && l.cut.All { // The snapshots are removed first.
 		l.mayForget = max(l.mayForget, l.maxStart)
 	}
+	if l.cut != nil && l.cut.To <= l.harm.hit.To {
+		l.harm.truncate(l.harm.hit.To)
+	}
 	if l.cut != nil && l.cut.To < l.cleanedTo { // The last batch may follow a gap, and then counts as corrupt.
 		l.harm.add(l, 0, endless)
 	}
