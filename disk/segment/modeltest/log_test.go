@@ -140,6 +140,7 @@ type log struct {
 	lost        []contract.OffsetRange // reported by recovery
 	found       *contract.OffsetRange  // reported by a reader
 	checkpoints checkpoints            // to be stored
+	storedStart record.Offset          // a log start that the checkpoint file is known to have
 	floor       record.Offset          // the stored recovery point or high watermark, whichever is higher
 	inFlight    int                    // operations
 	deferred    []record.Offset        // the base offsets of the appends that may stay in memory

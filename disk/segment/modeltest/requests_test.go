@@ -131,7 +131,7 @@ func (w *world) issueTruncate(l *log, op contract.DiskOp, remains record.Offset)
 	}
 	c.point, c.watermark, c.cleaned = min(c.point, safe), min(c.watermark, safe), min(c.cleaned, safe)
 	if op.All && op.Base < l.maxStart {
-		c.start, l.minStart = 0, 0
+		c.start, l.minStart, l.storedStart = 0, 0, 0
 		if len(l.core.Segments()) == 0 { // Only that checkpoint records where such a log ends.
 			l.durable, l.inFile = 0, 0
 		}
@@ -202,7 +202,7 @@ func (w *world) deleteRecords(l *log) {
 	start := w.between(l.start+1, pick(w.rng, l.written, (l.start+l.written+1)/2))
 	l.checkpoints.start, l.maxStart = start, max(l.maxStart, start)
 	if w.storeCheckpoints(nil); !w.p.failed {
-		l.minStart = start
+		l.minStart, l.storedStart = start, start
 		w.deleteBelow(l, start)
 	}
 }
