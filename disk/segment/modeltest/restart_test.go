@@ -77,7 +77,13 @@ func (w *world) start(withFaults bool) {
 		if w.refused = w.damage.mayRefuse && (f.Opened.Damage != "" || isRenamed); w.refused {
 			return
 		}
-		if l == nil || l.phase == deleted {
+		// The copy of a failed move can outlive its deleted log. Recovery then reports the log as missing.
+		hasCopy := slices.ContainsFunc(found.Futures, func(c contract.Future) bool { return c.Stream == f.Stream })
+		isDeleted := l == nil || l.phase == deleted
+		if w.refused = isDeleted && hasCopy && f.Opened.Damage != ""; w.refused {
+			return
+		}
+		if isDeleted {
 			w.Fatalf("recovery has found the deleted log %v", f.Stream)
 		}
 		w.p.router.Found(f.Stream, f.Opened.Dir)
