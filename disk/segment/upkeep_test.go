@@ -11,6 +11,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
 )
@@ -255,6 +256,24 @@ func TestHandoverLosesADirectory(t *testing.T) {
 				t.Fatalf("directory %d lost at operation %d: the log is lost, in %v", lost, at, n.dirNames())
 			}
 		}
+	}
+}
+
+// A copy with an empty snapshot would forget its producers once its earlier segments are deleted.
+func TestMoveCopiesNoUnreadableSnapshot(t *testing.T) {
+	n := newTwoDirs(t)
+	n.disks[0].Before = func(op memory.Op) error {
+		if op.Kind == memory.OpOpen && strings.HasSuffix(op.Path, formats.SnapshotSuffix) {
+			return vfs.ErrIO
+		}
+		return nil
+	}
+	done := n.step(contract.MoveCopy)
+	for done.Behind && done.Err == 0 {
+		done = n.step(contract.MoveCopy)
+	}
+	if done.Err == 0 {
+		t.Error("the copy is complete")
 	}
 }
 

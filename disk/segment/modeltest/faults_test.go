@@ -61,8 +61,10 @@ func (w *world) beforeFileOperation(op memory.Op) error {
 	if f.kind == crashFault {
 		w.crash(nil)
 	}
+	w.p.mustSurvive = false
+	err := w.fail(op)
 	w.p.faulted = true
-	return w.fail(op)
+	return err
 }
 
 // fail makes a file operation fail. A write may have a part of its effect, and a sync drops what it should have stored.
@@ -72,6 +74,7 @@ func (w *world) fail(op memory.Op) error {
 	case w.oneIn(2):
 	case op.Kind == memory.OpWrite && w.oneIn(2), op.Kind == memory.OpCreate:
 		w.faults.lacksLabel = w.faults.lacksLabel || formats.IsLabel(path.Base(op.Path))
+		w.p.mustSurvive = !w.p.faulted && op.Path == w.root(0)+journal.File
 		return vfs.ErrNoSpace
 	case op.Kind == memory.OpWrite && op.Len > 0:
 		w.disk.FailWrite(op.Path, w.rng.Int64N(op.Len))

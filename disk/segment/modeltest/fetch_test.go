@@ -2,6 +2,7 @@ package modeltest
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -73,6 +74,9 @@ func (w *world) fetch(l *log, q contract.LocatePartition) (next record.Offset, _
 	found := w.locate(q)
 	if found.Lost != nil {
 		w.reportedLost(l, found.Lost)
+	}
+	if found.Err == errcode.CorruptMessage && found.Lost == nil && !w.p.faulted {
+		return 0, errors.New("the disk does not report the corrupt range, so no repair would begin")
 	}
 	if found.Err != errcode.None {
 		return q.From + 1, w.justifyError(l, found.Err, q.From, q.Limit, q.Committed)

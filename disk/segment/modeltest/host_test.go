@@ -22,9 +22,10 @@ type process struct {
 	move       *move
 	repair     *repair
 
-	closing bool // a graceful shutdown has begun
-	faulted bool // a file operation has failed
-	failed  bool // a log directory is offline, so the core issues nothing more
+	closing     bool // a graceful shutdown has begun
+	faulted     bool // a file operation has failed
+	mustSurvive bool // its only fault is a lack of space for the journal, which is optional
+	failed      bool // a log directory is offline, so the core issues nothing more
 }
 
 type logDir struct {

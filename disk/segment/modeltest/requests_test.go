@@ -260,6 +260,8 @@ func (w *world) deliver(events []contract.Event) {
 		switch {
 		case ev.Kind == contract.EvIOFailed && !w.p.faulted:
 			w.Fatalf("a log directory has failed without a fault: %s", ev.Reason)
+		case ev.Kind == contract.EvIOFailed && w.p.mustSurvive:
+			w.Fatalf("a log directory has failed, although only its journal lacks space: %s", ev.Reason)
 		case ev.Kind == contract.EvIOFailed:
 			w.p.failed = true
 		case l == nil || l.phase >= deleting:

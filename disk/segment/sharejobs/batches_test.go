@@ -4,14 +4,18 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment"
+	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
 )
 
-func TestListStopsAtEachLimit(t *testing.T) {
-	id := stream.ID{Topic: record.UUID{15: 9}}
+var id = stream.ID{Topic: record.UUID{15: 9}}
+
+// sixBatches writes a log of two segments, and returns it with the size of each batch.
+func sixBatches(t *testing.T, disk *memory.Disk) (view segment.View, size int32) {
 	ops := []contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "jobs"}}
 	for offset := range record.Offset(6) {
 		var build record.Builder
@@ -26,10 +30,28 @@ func TestListStopsAtEachLimit(t *testing.T) {
 		}
 		ops = append(ops, contract.DiskOp{Kind: contract.DiskAppend, Stream: id, Batch: b})
 	}
-	d := segment.OpenDir(memory.New().Mount(), 0)
+	d := segment.OpenDir(disk.Mount(), 0)
 	d.Write(ops, nil)
-	view, _ := d.View(id)
-	size := ops[1].Batch.Size
+	view, _ = d.View(id)
+	return view, ops[1].Batch.Size
+}
+
+// Any other error would make the share partition retry, and no repair would begin.
+func TestListReportsACorruptBatch(t *testing.T) {
+	disk := memory.New()
+	view, size := sixBatches(t, disk)
+	if err := disk.Flip("jobs-0/"+formats.LogName(0), int64(size)-2, 0); err != nil {
+		t.Fatal(err)
+	}
+	got := AnswerFrom(&contract.Job{Kind: contract.JobListBatches, Stream: id, Budget: 9,
+		Locate: []contract.LocatePartition{{Stream: id, Limit: 6, MaxBytes: size}}}, &view, nil).Located
+	if got.Partitions[0].Err != errcode.CorruptMessage {
+		t.Errorf("got %d batches and %v", len(got.Batches), got.Partitions[0].Err)
+	}
+}
+
+func TestListStopsAtEachLimit(t *testing.T) {
+	view, size := sixBatches(t, memory.New())
 	for _, c := range []struct {
 		name           string
 		batches        int64
