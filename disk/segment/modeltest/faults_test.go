@@ -4,6 +4,7 @@ import (
 	"errors"
 	"path"
 	"slices"
+	"strings"
 
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
@@ -15,8 +16,9 @@ import (
 type faults struct {
 	left      int // the fault hits the file operation that brings this to 0; none is armed at 0
 	kind      faultKind
-	suspended bool // the model itself is using the disk
-	exiting   bool // see exit
+	target    string // only operations on paths with this suffix count
+	suspended bool   // the model itself is using the disk
+	exiting   bool   // see exit
 
 	lacksLabel  bool // a full disk has prevented the creation of a label
 	needsReboot bool // a failed sync has dropped names that the page cache still shows
@@ -36,6 +38,10 @@ const (
 func (w *world) armFault(*log) {
 	w.faults.left = 1 + w.rng.IntN(pick(w.rng, 5, 20, 80))
 	w.faults.kind = pick(w.rng, crashFault, crashFault, errorFault)
+	if w.faults.target = ""; w.oneIn(4) { // These files have few of all operations.
+		w.faults.left, w.faults.kind = 1+w.rng.IntN(3), errorFault
+		w.faults.target = pick(w.rng, journal.File, formats.SnapshotSuffix, "-checkpoint", formats.MetadataFile)
+	}
 }
 
 func (w *world) beforeFileOperation(op memory.Op) error {
@@ -46,7 +52,7 @@ func (w *world) beforeFileOperation(op memory.Op) error {
 	if *traceFiles {
 		w.Logf("      %s %s %s %d+%d", op.Kind, op.Path, op.To, op.Off, op.Len)
 	}
-	if f.left == 0 {
+	if f.left == 0 || !strings.HasSuffix(op.Path, f.target) {
 		return nil
 	}
 	// A crash before a read equals one before the next change, so most reads do not count.
