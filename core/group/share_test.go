@@ -166,6 +166,21 @@ func TestShareMembership(t *testing.T) {
 	}
 }
 
+// An empty group has no pending assignment, and its next member does not inherit the backoff of an earlier member.
+func TestEmptyShareGroupHasNoPendingAssignment(t *testing.T) {
+	r := newShareFixture(t)
+	r.beat("a", 0, "alpha")
+	r.beat("a", -1) // leaves before the partitions are initialized
+	resp := r.expect(&kmsg.ShareGroupDescribeRequest{GroupIDs: []string{"g"}}, errcode.None)
+	if g := resp.(*kmsg.ShareGroupDescribeResponse).Groups[0]; g.AssignmentEpoch != g.GroupEpoch {
+		t.Errorf("the empty group has the epoch %d and the assignment epoch %d", g.GroupEpoch, g.AssignmentEpoch)
+	}
+	r.run(30_000)
+	if got := r.beat("b", 0, "beta").HeartbeatIntervalMillis; got != shareWaitMs {
+		t.Errorf("the next member waits %d ms for its first assignment, want %d", got, shareWaitMs)
+	}
+}
+
 func TestShareOffsets(t *testing.T) {
 	r := newShareFixture(t)
 	r.expect(deleteAlpha, groupIDNotFound)

@@ -42,3 +42,15 @@ func TestSubscriptionsThatKafkaCannotLoadAreRejected(t *testing.T) {
 		}
 	}
 }
+
+// A version 0 subscription ends with its user data.
+func TestConsumerWithVersion0SubscriptionCanJoin(t *testing.T) {
+	for _, userData := range [][]byte{{}, {1, 2, 3}} {
+		metadata := kmsg.ConsumerMemberMetadata{Topics: []string{"alpha"}, UserData: userData}
+		b, q := newBroker(t, Defaults()), join("g", "")
+		q.Protocols[0].Metadata = metadata.AppendTo(nil)
+		if got := errcode.Code(ask[*kmsg.JoinGroupResponse](b, q).ErrorCode); got != memberIDRequired {
+			t.Errorf("%d bytes of user data: got %v, want %v", len(userData), got, memberIDRequired)
+		}
+	}
+}
