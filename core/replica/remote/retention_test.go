@@ -33,3 +33,18 @@ func TestTieredRetentionDoesNotPassTheTable(t *testing.T) {
 		}
 	}
 }
+
+func TestTieredRecordsExpireAfterRetentionMs(t *testing.T) {
+	const written, retentionMs = 5000, 1000
+	for age, want := range map[record.UnixMillis]bool{retentionMs: false, retentionMs + 1: true} {
+		h, p := corruptLeader(t, contract.OffsetRange{})
+		h.Now.Wall, p.rep.Lost, p.lead.retentionPending = written+age, nil, true
+		p.rep.Retention.Ms, p.rep.Retention.Bytes = retentionMs, -1
+		p.rep.Pointer = tier.Pointer{Tiered: true, End: 3, Bytes: 100, MaxTimestamp: written,
+			Oldest: tier.Oldest{End: 3, Bytes: 100, Time: written}}
+		job := h.expireJob(p)
+		if expires := job != nil && job.Before > written; expires != want {
+			t.Errorf("an object that is %d ms old expires: %t, want %t", age, expires, want)
+		}
+	}
+}

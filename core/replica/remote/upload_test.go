@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/core/env"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/replica/partition"
@@ -57,6 +58,31 @@ func TestCorruptActiveSegmentIsClosed(t *testing.T) {
 		h, p := corruptLeader(t, contract.OffsetRange{From: offset, To: offset + 1})
 		if h.rollIfDue(p); len(p.rep.Segments()) != want {
 			t.Errorf("offset %d is corrupt: the log has %d segments, want %d", offset, len(p.rep.Segments()), want)
+		}
+	}
+}
+
+// A closed segment is not uploaded if the operator has disabled uploads, if it does not continue the stored log, or if
+// the cleaner may replace it.
+func TestUploadsPause(t *testing.T) {
+	for reason, pause := range map[string]func(*Host, *partitionState){
+		"remote.log.copy.disable is set": func(_ *Host, p *partitionState) { p.rep.Tiering.CopyDisabled = true },
+		"the topic is not backed up":     func(_ *Host, p *partitionState) { p.rep.BackedUp = false },
+		"the log has diverged":           func(_ *Host, p *partitionState) { p.lead.diverged = true },
+		"the log is being compacted": func(h *Host, p *partitionState) {
+			p.rep.Compaction = stream.Compaction{On: true}
+			h.replica.CleaningDue()
+			h.replica.CleanSlice(env.WorkPerStep)
+		},
+	} {
+		h, p := corruptLeader(t, contract.OffsetRange{})
+		p.rep.Lost = nil
+		if h.uploadJob(p) == nil {
+			t.Fatal("the leader does not upload its closed segment")
+		}
+		pause(h, p)
+		if job := h.uploadJob(p); job != nil {
+			t.Errorf("%s, but the leader uploads %v", reason, job.Ranges)
 		}
 	}
 }
