@@ -39,7 +39,7 @@ func (m *panickingMachine) Request(in *coordinator.In, r *coordinator.Request, o
 }
 
 func (m *panickingMachine) Replay(at record.Offset, p coordinator.Producer, key, value []byte) error {
-	if m.panicsIn == "replay" && string(coordinator.Owner(key)) == "bad" {
+	if m.panicsIn == "replay" && strings.HasPrefix(string(coordinator.Owner(key)), "bad") {
 		panic("invariant: a record of nobody")
 	}
 	return m.Machine.Replay(at, p, key, value)
@@ -197,6 +197,31 @@ func TestPanicInReplayDisablesOneGroup(t *testing.T) {
 	}
 	if _, code := x.fetch("bad"); code != errcode.UnknownServerError {
 		t.Errorf("the group whose record fails got %v", code)
+	}
+}
+
+// If the records of several groups panic during a load, the partition still gets exactly one coordinator. A second one
+// would keep its own copy of each group, and write to the same log.
+func TestRepeatedPanicsInReplayLeaveOneCoordinator(t *testing.T) {
+	x := newGroupFaultFixture(t, "timer")
+	for i, group := range []string{"bad-1", "bad-2", "good"} {
+		if code := x.commit(group, int64(i)); code != errcode.None {
+			t.Fatal(code)
+		}
+	}
+	previousWatch := x.watch
+	x.watch = func(fx *contract.Effects) { // runs before a new coordinator replays any record
+		previousWatch(fx)
+		if _, ok := x.core.shards.Shards(config.GroupCoordinator)[0].Machine.(*panickingMachine); !ok {
+			x.injectPanic(&panickingMachine{panicsIn: "replay"})
+		}
+	}
+	x.command([]string{"timeout", "after-ms=601000"}) // the timer's panic forces a reload of the partition
+	if n := len(x.core.shards.Shards(config.GroupCoordinator)); n != 1 || len(x.faults) != 3 {
+		t.Fatalf("the partition has %d coordinators after %d faults, want 1 after 3", n, len(x.faults))
+	}
+	if at, code := x.fetch("good"); at != 2 || code != errcode.None {
+		t.Errorf("the intact group is at offset %d (%v), want 2", at, code)
 	}
 }
 
