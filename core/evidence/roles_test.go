@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/record"
+	"odradek/core/stream"
 )
 
 // A missing or outdated role could let the controller discard committed records, so any corruption must invalidate all
@@ -26,5 +27,19 @@ func TestCorruptRolesAreNotTrusted(t *testing.T) {
 	}
 	if ParseHistory((&History{}).Append(nil)).TracksRoles {
 		t.Error("the file of an earlier release is trusted")
+	}
+}
+
+// Within one leader epoch, the longer log may hold committed records that the shorter log lacks. The controller would
+// lose these records if it elected the shorter log.
+func TestShorterLogSupersedesOnlyWithLaterEpoch(t *testing.T) {
+	longer := &Report{End: 9, Epochs: []stream.EpochStart{{Epoch: 1}}, Standing: Standing{Bounded: true, Latest: 1}}
+	sameEpoch := &Report{End: 5, Epochs: longer.Epochs}
+	if sameEpoch.Supersedes(longer) {
+		t.Error("a prefix of a log supersedes that log")
+	}
+	laterEpoch := &Report{End: 5, Epochs: []stream.EpochStart{{Epoch: 1}, {Epoch: 2, Start: 4}}}
+	if !laterEpoch.Supersedes(longer) {
+		t.Error("the log of a later leader does not supersede a log that diverges from it")
 	}
 }
