@@ -233,6 +233,28 @@ func TestCommitAfterTimeoutIsFenced(t *testing.T) {
 	}
 }
 
+// A timeout in the last epoch needs a new producer ID. If none is available, the coordinator retries the abort, so that
+// the transactional ID does not end up with an epoch that no producer can use.
+func TestTimeoutInLastEpochWaitsForProducerID(t *testing.T) {
+	b, stored := newBroker(t, 2), storedIn(Empty)
+	stored.epoch = maxClientEpoch
+	b.put("t", stored)
+	producer := coordinator.Producer{ID: 7, Epoch: maxClientEpoch}
+	b.addAsBroker("t", producer, false, "alpha", 0)
+	b.in.NextID = record.NoProducer
+	b.advance(60_001)
+	b.settle()
+	if _, code := b.initialize("t", producer); code != errcode.CoordinatorLoadInProgress {
+		t.Errorf("without a producer ID available: got %v, want a retriable error", code)
+	}
+	b.in.NextID = 1000
+	b.advance(retryMs)
+	b.settle()
+	if got, code := b.end(5, "t", producer, false); code != none || got != (coordinator.Producer{ID: 1000}) {
+		t.Errorf("the producer's abort returned %v and %v, want producer 1000 with epoch 0", got, code)
+	}
+}
+
 // KAFKA-21181: a replaced coordinator sees the transaction as empty. Its response must wait for a write, which fails.
 func TestCommitOfEmptyTransactionWaitsForWrite(t *testing.T) {
 	b := newBroker(t, 2)
