@@ -183,3 +183,25 @@ func TestDeletedSegmentAfterACut(t *testing.T) {
 		t.Errorf("from %d on, a new segment: %t, something goes: %t, and %d segments are left", start, rest, ok, len(p.Segments()))
 	}
 }
+
+// A handover waits for the followers to copy the records that were acknowledged with acks=1, which would otherwise be
+// lost. It does not wait for writes whose acknowledgement is held, because a busy partition always has some.
+func TestHandoverWaitsOnlyForAcknowledgedRecords(t *testing.T) {
+	for _, held := range []bool{false, true} {
+		p := leader(t, 1)
+		replicas := []record.NodeID{1, 2}
+		p.Assign(Assignment{Leader: 1, LeaderEpoch: 4, Replicas: replicas, ISR: replicas}, 0, &Facts{})
+		if held {
+			p.HoldAcks()
+		}
+		end := add(p, 1)
+		p.Park(1, end, 7, 0)
+		var facts Facts
+		p.OnWritten(p.Generation, end, &facts)
+		p.OnDurable(p.Generation, end, &facts)
+		p.HoldAcks()
+		if acked := len(facts.Acked) > 0; acked == held || p.Secured() != held {
+			t.Errorf("held: %t, acknowledged: %t, ready for the handover: %t", held, acked, p.Secured())
+		}
+	}
+}
