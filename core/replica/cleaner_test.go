@@ -93,6 +93,35 @@ func TestHeldFilesAreDiscarded(t *testing.T) {
 	}
 }
 
+// A partition can be removed from a broker and assigned to it again while the cleaner runs. The cleaner's output is
+// then deleted, and the new log is compacted only after that deletion, which would also remove the new output.
+func TestCompactionOfReplacedReplicaIsDiscarded(t *testing.T) {
+	p := parts.New(t)
+	l := New(p.Env, p.Dirs, p.Metadata)
+	old := openCompactedReplica(l, p, 0)
+	l.clean(old, &stream.Dirty{To: 2})
+	l.Remove(old)
+	rep := openCompactedReplica(l, p, 0)
+	l.Effects.Disk, l.Effects.Jobs = nil, nil
+	l.OnCompacted(l.cleaning.job, fileResult())
+	l.OnCompacted(l.cleaning.job, finalResult())
+	if ops := l.Effects.Disk; len(ops) != 1 || ops[0].Kind != contract.DiskSwap || !ops[0].All {
+		t.Fatalf("the output is not deleted: %+v", ops)
+	}
+	startsCompaction := func() bool {
+		l.CleaningDue()
+		l.CleanSlice(env.WorkPerStep)
+		return len(l.Effects.Jobs) > 0
+	}
+	if startsCompaction() {
+		t.Fatal("the new log is compacted before the old output is deleted")
+	}
+	l.OnCleanedDropped(rep.ID)
+	if !startsCompaction() || rep.Cleaned != 0 {
+		t.Errorf("after the deletion, the new log is clean up to %d, jobs: %+v", rep.Cleaned, l.Effects.Jobs)
+	}
+}
+
 // While one log waits for a commit with its cleaned files, the cleaner continues with the next log. A long wait is
 // logged once.
 func TestHeldFilesDoNotBlockOtherLogs(t *testing.T) {
