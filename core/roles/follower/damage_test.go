@@ -120,3 +120,24 @@ func TestRepeatedReadFailuresMarkCorruption(t *testing.T) {
 		t.Error("the corruption is not reported to the controller")
 	}
 }
+
+// The commit of the corrupt offsets may be waiting for this replica, so the repair must not wait for it forever.
+func TestRepairOfUncommittedOffsetsFallsBackToFullCopy(t *testing.T) {
+	c, rep, _ := copier(t)
+	other := c.Self + 1
+	p := c.replica.CommittedPartition(rep)
+	p.Replicas, p.Leader, p.Isr, p.Directories = []record.NodeID{c.Self, other}, other, []record.NodeID{other},
+		[]record.UUID{image.DirLost, c.logdir.Dirs[rep.Dir].ID}
+	rep.Lost = []contract.OffsetRange{{From: 1, To: 2, Why: "its CRC"}}
+	c.follower.beginRepair(rep)
+	c.follower.OnRepairStepDone(&contract.Mended{Wants: rep.Lost[0]})
+	uncommitted := &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{
+		Partitions: []kmsg.FetchResponseTopicPartition{{HighWatermark: 1}}}}}
+	for fetches := 1; fetches <= maxRepairRetries; fetches++ {
+		c.follower.OnRepairFetched(uncommitted)
+		c.follower.Repair(rep, p)
+		if emptied := rep.Cutting(); emptied != (fetches == maxRepairRetries) {
+			t.Fatalf("after %d of %d fetches, the log is emptied: %t", fetches, maxRepairRetries, emptied)
+		}
+	}
+}

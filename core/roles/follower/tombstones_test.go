@@ -74,6 +74,16 @@ func TestReplicaThatMayHaveMissedTombstonesIsCopiedAgain(t *testing.T) {
 	}
 }
 
+// A replica has caught up once it appends the last committed record, even if the leader has committed more records by
+// the next fetch.
+func TestReplicaThatReachedHighWatermarkKeepsItsLog(t *testing.T) {
+	r := newReturningReplica(t)
+	r.deliverRecord(t, r.rep, r.rep.Ends.Log+1)
+	if r.recopiesAt("offset gap", leaderCommitted) {
+		t.Error("a replica that had all committed records has emptied its log")
+	}
+}
+
 // The leader of a mirror topic appends the gaps of its source, which in-sync replicas must copy.
 func TestUncommittedGapIsCopied(t *testing.T) {
 	if r := newReturningReplica(t); r.recopiesAt("empty batch", r.rep.Ends.Log) {
