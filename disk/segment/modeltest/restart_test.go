@@ -220,7 +220,8 @@ func (w *world) chooseHistory(l *log, o *contract.Opened, emptying bool) {
 	var errs []error
 	for _, h := range candidates {
 		if len(o.Segments) == 0 || o.Segments[0].Base == o.LogEnd && (emptying || o.LogStart > h.end) {
-			h, l.mayForget = history{origin: o.LogStart, inherited: o.Producers, end: o.LogEnd}, o.LogEnd
+			h = history{origin: o.LogStart, inherited: o.Producers, end: o.LogEnd}
+			l.mayForget = max(l.mayForget, o.LogEnd) // A power loss may still bring back a former history.
 			l.minStart, l.cleanedTo = min(l.minStart, o.LogStart), 0
 		}
 		l.history = h.below(o.LogEnd)
