@@ -13,7 +13,7 @@ import (
 func TestListedPathsExist(t *testing.T) {
 	pathcheck.Paths(t, "mutated", mutated...)
 	pathcheck.Paths(t, "mutatedLeaves", mutatedLeaves...)
-	pathcheck.Paths(t, "testedPackages", testedPackages...)
+	pathcheck.Paths(t, "testedPackages", strings.Split(testedPackages, ",")...)
 	pathcheck.Paths(t, "leftOutFiles", slices.Collect(maps.Keys(leftOutFiles))...)
 	pathcheck.Paths(t, "leftOutPrinters", slices.Collect(maps.Keys(leftOutPrinters))...)
 	pathcheck.Paths(t, "defaultReachDirs", strings.Split(strings.ReplaceAll(defaultReachDirs, "/...", ""), ",")...)
