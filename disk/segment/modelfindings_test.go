@@ -315,3 +315,15 @@ func TestLookupByTimeSkipsNoIntactBatch(t *testing.T) {
 		t.Errorf("%+v, want offset 2", got)
 	}
 }
+
+func TestCorruptHeaderHidesNoBatchBeforeAGap(t *testing.T) {
+	at := func(base record.Offset) []byte { return stamped(spec{base: base, n: 1, pid: -1}) }
+	disk, dir := lay(t, []record.Offset{0, 5}, [][]byte{slices.Concat(at(0), at(1), at(4)), at(5)})
+	_, err := recoverAll(dir)
+	check(t, err)
+	check(t, disk.Flip("orders-0/"+formats.LogName(0), 8, 6)) // in the length
+	v, _ := dir.View(sid("a"))
+	if got := v.LocateIntact(contract.LocatePartition{From: 1, Limit: 5, MaxBytes: 1}, 1, true, nil); got.Err != 0 {
+		t.Errorf("a fetch of offset 1 returns %v, and reports %v as lost", got.Err, got.Lost)
+	}
+}

@@ -100,6 +100,9 @@ func Resync(sc *Scanner, previous, at, end Place) (int64, error) {
 		if follows, err := StartsAt(sc, next, b.NextOffset()); follows || err != nil {
 			return at, err
 		}
+		if after, err := sc.Batch(next); err == nil && after.BaseOffset > b.NextOffset() { // a gap of compaction
+			return at, nil
+		}
 	}
 	return knownEnd, nil
 }
