@@ -194,6 +194,9 @@ func (h *Handover) promote(u *Upkeep, f *futureReplica) {
 	if err == nil {
 		err = (&fileWriter{dirFiles: &f.dir.dirFiles}).labelAll(l)
 	}
+	if err == nil { // The recovery point moves with the log, and relies on the labels.
+		err = f.dir.fs.SyncDir(l.folder)
+	}
 	if err == nil {
 		err = f.dir.listNew(l)
 	}

@@ -478,3 +478,27 @@ func TestScrubReadsTheActiveSegment(t *testing.T) {
 		t.Errorf("the scrub ends with %+v, want intact batches up to offset %d", done, v.Next())
 	}
 }
+
+// The recovery point moves with the log, and only a label then protects a transaction index below it.
+func TestHandoverMakesItsLabelsDurable(t *testing.T) {
+	n := newTwoDirs(t)
+	n.catchUp()
+	n.handOver()
+	if names, _ := n.disks[1].DurableNames("orders-0"); !slices.ContainsFunc(names, formats.IsLabel) {
+		t.Errorf("the durable files are %v", names)
+	}
+}
+
+// A replay compares its entries with each directory of their name, also in another log directory.
+func TestUnreadableNamesakeFailsNoReplay(t *testing.T) {
+	n := newTwoDirs(t)
+	n.catchUp()
+	n.disks[0].Crash()
+	plan := n.plan(contract.MoveCopy).Future
+	check(t, n.disks[1].Mount().Rename(copyName(&plan, futureSuffix), "orders-0"))
+	check(t, n.disks[1].Mount().SyncAll())
+	check(t, n.disks[1].MakeUnreadable("orders-0/"+formats.LogName(36), 0, int64(2*batchBytes)))
+	dirs := []*Dir{OpenDirWith(n.disks[0].Mount(), 0, Options{JournalPart: 4096}), OpenDir(n.disks[1].Mount(), 1)}
+	_, err := dirs[0].Replay(dirs)
+	check(t, err)
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"odradek/core/record"
+	"odradek/disk/internal/badblock"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
@@ -220,7 +221,7 @@ func (c *Copy) compare(fs vfs.FS, path string, e *journal.Entry) (err error) {
 		return err
 	}
 	found := make([]byte, min(max(size-e.Pos, 0), int64(len(e.Bytes))))
-	if n, err := file.ReadAt(found, e.Pos); n < len(found) {
+	if n, err := badblock.Filled(file).ReadAt(found, e.Pos); n < len(found) {
 		return err
 	}
 	at := 0
