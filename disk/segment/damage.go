@@ -140,7 +140,7 @@ func (r *recovery) goOn() error {
 	if s.base == l.next {
 		return nil
 	}
-	if err := errors.Join(l.trim(), s.file.SyncData()); err != nil {
+	if err := errors.Join(l.trim(), s.file.SyncData(), r.writer.fs.SyncDir(l.folder)); err != nil {
 		return err
 	}
 	file, err := r.writer.createNew(l.path(l.next))

@@ -133,12 +133,17 @@ func (f *futureReplica) createDir(topic record.UUID) error {
 	if err != nil {
 		return err
 	}
+	id, err := f.dir.streamIn(f.folder, 0)
+	if err != nil {
+		return err
+	}
+	isIdentified := id.Topic == topic // An earlier attempt may have written only a part of the file.
 	for _, name := range names {
-		if name != formats.MetadataFile {
+		if name != formats.MetadataFile || !isIdentified {
 			err = errors.Join(err, fs.Remove(f.folder+"/"+name))
 		}
 	}
-	if err == nil && !slices.Contains(names, formats.MetadataFile) {
+	if err == nil && !isIdentified {
 		err = f.dir.writeMetadata(f.folder+"/"+formats.MetadataFile, formats.PartitionMetadata(topic))
 	}
 	if err != nil {

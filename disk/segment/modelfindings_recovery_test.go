@@ -259,3 +259,21 @@ func TestLostAbortOutlivesItsCompactedTransaction(t *testing.T) {
 		}
 	}
 }
+
+// Otherwise, a power loss could leave only the new segment, and the log would start there.
+func TestRecoveryBeginsNoSegmentBeforeItsPredecessorIsDurable(t *testing.T) {
+	m := newMarkerLog(t, "")
+	m.dir.writeAll([]contract.DiskOp{m.append(build(spec{n: 1, pid: -1, pad: 50}))})
+	check(t, m.disk.Flip(segmentPath(0), 70, 0))
+	m.disk.Crash()
+	m.disk.Before = func(op memory.Op) error {
+		names, _ := m.disk.DurableNames("orders-0")
+		if op.Kind == memory.OpCreate && op.Path == segmentPath(1) && !slices.Contains(names, formats.LogName(0)) {
+			t.Errorf("the durable files are %v", names)
+		}
+		return nil
+	}
+	if m.restart(); len(m.opened.Segments) != 2 {
+		t.Errorf("%s, want a new segment", printOpened(m.opened))
+	}
+}

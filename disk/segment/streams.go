@@ -57,7 +57,7 @@ func (d *Dir) checkCorruptList(parseErr error) error {
 			return err
 		}
 		folders, _ := checkpointByFolder(text) // A missing or corrupt file names no partition.
-		for folder := range folders { // any order: all are checked
+		for folder := range folders {          // any order: all are checked
 			if _, err := d.fs.List(folder); err != nil {
 				return parseErr
 			}

@@ -502,3 +502,21 @@ func TestUnreadableNamesakeFailsNoReplay(t *testing.T) {
 	_, err := dirs[0].Replay(dirs)
 	check(t, err)
 }
+
+// Recovery identifies the copy by that file if a crash interrupts the handover.
+func TestRetriedCopyCompletesItsMetadataFile(t *testing.T) {
+	n := newTwoDirs(t)
+	n.disks[1].Before = func(op memory.Op) error {
+		if op.Kind == memory.OpWrite {
+			n.disks[1].Before = nil
+			return vfs.ErrNoSpace
+		}
+		return nil
+	}
+	n.step(contract.MoveCopy)
+	n.catchUp()
+	plan := n.plan(contract.MoveCopy).Future
+	if id, err := n.dirs[1].streamIn(copyName(&plan, futureSuffix), 0); id.Topic != plan.Stream.Topic {
+		t.Errorf("the copy belongs to %v: %v", id, err)
+	}
+}

@@ -44,7 +44,8 @@ func TestResultCountsEachAnomaly(t *testing.T) {
 	l.Read(Record{"read", 1}, at(190))
 	l.Error("closed")
 
-	want := Result{Acknowledged: 8, Lost: 1, Repeated: 2, Reordered: 1, Stuck: 1, Unread: 1, Failed: []string{"rejected"},
+	want := Result{Acknowledged: 8, Lost: 1, Repeated: 2, Reordered: 1, Stuck: 1, Unread: 1,
+		Failed: []string{"rejected"},
 		Errors: []string{"closed"}, WriteStall: 3 * time.Second, ReadStall: 5 * time.Second}
 	if got := l.Result(); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
