@@ -277,3 +277,13 @@ func TestRecoveryBeginsNoSegmentBeforeItsPredecessorIsDurable(t *testing.T) {
 		t.Errorf("%s, want a new segment", printOpened(m.opened))
 	}
 }
+
+// A power loss just after the roll has taken the segment's label, and the snapshot that follows it.
+func TestTransactionIndexRevealsARemovedSegment(t *testing.T) {
+	m := newMarkerLog(t, "d1 roll a1 roll plain")
+	label := m.dir.logs[sid("a")].files.segs[1].label
+	for _, name := range []string{formats.LogName(1), label, formats.SnapshotName(2)} {
+		check(t, m.disk.Unlink("orders-0/"+name))
+	}
+	m.expectAfterRestarts("ax.")
+}

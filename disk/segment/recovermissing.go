@@ -60,8 +60,12 @@ func (d *Dir) recreateMissingSegments(folder Folder, names []string) ([]string, 
 	if err != nil {
 		return nil, err
 	}
+	unlabelled, err := d.segmentsOfOrphanedAborts(folder, names)
+	if err != nil {
+		return nil, err
+	}
 	bases, recreated := segmentBases(names), false
-	for _, label := range d.expectedSegments(folder, names) {
+	for _, label := range append(d.expectedSegments(folder, names), unlabelled...) {
 		next, exists := slices.BinarySearch(bases, label.Base)
 		isClosed := label.Size != formats.ActiveSize && next < len(bases)
 		if exists || !isClosed || bases[next] <= folder.start {
@@ -92,8 +96,7 @@ func (d *Dir) closeMissingActiveSegment(folder Folder, names []string) ([]string
 	if missing <= last || slices.Contains(names, nextName(missing)) {
 		return names, nil
 	}
-	// A crash during a truncation can leave the indexes of a segment, and the log may have grown past it since.
-	if end, err := d.endOfLog(folder.Name+"/"+formats.LogName(last), last); end > missing || err != nil {
+	if leavesRoom, err := d.endsBy(folder, last, missing); !leavesRoom || err != nil {
 		return names, err
 	}
 	if err := d.labelAsClosed(folder, names, missing); err != nil {
@@ -103,6 +106,33 @@ func (d *Dir) closeMissingActiveSegment(folder Folder, names []string) ([]string
 		return nil, err
 	}
 	return d.fs.List(folder.Name)
+}
+
+// segmentsOfOrphanedAborts returns a label for each transaction index whose segment is missing between two others. A
+// power loss may have taken the real label.
+func (d *Dir) segmentsOfOrphanedAborts(folder Folder, names []string) (labels []formats.Label, _ error) {
+	bases := segmentBases(names)
+	for _, name := range names {
+		base, isIndex := parseIndexName(name)
+		next, exists := slices.BinarySearch(bases, base)
+		isBetween := !exists && next > 0 && next < len(bases)
+		if !isIndex || !isBetween || name != formats.TxnIndexName(base) {
+			continue
+		}
+		if leavesRoom, err := d.endsBy(folder, bases[next-1], base); err != nil {
+			return nil, err
+		} else if leavesRoom {
+			labels = append(labels, formats.Label{Base: base, Size: unknownSize})
+		}
+	}
+	return labels, nil
+}
+
+// endsBy reports whether a segment ends at or before an offset. If it does not, files with that offset in their names
+// are left from an interrupted truncation or compaction.
+func (d *Dir) endsBy(folder Folder, base, offset record.Offset) (bool, error) {
+	end, err := d.endOfLog(folder.Name+"/"+formats.LogName(base), base)
+	return end <= offset, err
 }
 
 // lastTracedSegment returns the highest base offset below a limit that has an index or a label, or record.NoOffset.
