@@ -110,19 +110,26 @@ func TestLoadRejectsACorruptBaseOffset(t *testing.T) {
 	}
 }
 
+// interrupt cuts the power at one file operation of op, and reports whether op has that many.
+func (m *markerLog) interrupt(op contract.DiskOp, seed uint64, stop int) bool {
+	stopAt := m.disk.Ops() + stop
+	m.disk.Before = func(op memory.Op) error {
+		if op.N == stopAt {
+			m.disk.PowerLoss(rand.New(rand.NewPCG(seed, uint64(stop))).IntN)
+		}
+		return nil
+	}
+	op.Stream = sid("a")
+	m.dir.writeAll([]contract.DiskOp{op})
+	m.disk.Before = nil
+	return m.disk.Ops() >= stopAt
+}
+
 func TestProducersOutliveAnInterruptedDeletion(t *testing.T) {
 	for seed := range uint64(20) { // The seed decides which unsynced changes survive.
 		for stop, reached := 1, true; reached; stop++ {
 			m := newMarkerLog(t, "d1 roll plain roll plain roll plain")
-			stopAt := m.disk.Ops() + stop
-			m.disk.Before = func(op memory.Op) error {
-				if op.N == stopAt {
-					m.disk.PowerLoss(rand.New(rand.NewPCG(seed, uint64(stop))).IntN)
-				}
-				return nil
-			}
-			m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("a"), To: 3}})
-			reached, m.disk.Before = m.disk.Ops() >= stopAt, nil
+			reached = m.interrupt(contract.DiskOp{Kind: contract.DiskDelete, To: 3}, seed, stop)
 			if m.restart(); len(m.opened.Producers) != 1 {
 				t.Fatalf("seed %d, operation %d: producer 1 is forgotten: %s", seed, stop, printOpened(m.opened))
 			}
@@ -325,5 +332,17 @@ func TestCorruptHeaderHidesNoBatchBeforeAGap(t *testing.T) {
 	v, _ := dir.View(sid("a"))
 	if got := v.LocateIntact(contract.LocatePartition{From: 1, Limit: 5, MaxBytes: 1}, 1, true, nil); got.Err != 0 {
 		t.Errorf("a fetch of offset 1 returns %v, and reports %v as lost", got.Err, got.Lost)
+	}
+}
+
+func TestInterruptedDeletionExposesNoAbortedRecords(t *testing.T) {
+	for seed := range uint64(100) { // The seed decides which unsynced changes survive.
+		for stop, reached := 1, true; reached; stop++ {
+			m := newMarkerLog(t, "d1 a1 roll plain point")
+			reached = m.interrupt(contract.DiskOp{Kind: contract.DiskDelete, To: 2, Kept: seed%2 == 0}, seed, stop)
+			if m.restart(); m.opened.LogStart == 0 && m.outcomes() != "a.." {
+				t.Fatalf("seed %d, operation %d: the outcomes are %s", seed, stop, m.outcomes())
+			}
+		}
 	}
 }

@@ -223,6 +223,9 @@ func (w *world) chooseHistory(l *log, o *contract.Opened, emptying bool) {
 			h = history{origin: o.LogStart, inherited: o.Producers, end: o.LogEnd}
 			l.mayForget = max(l.mayForget, o.LogEnd) // A power loss may still bring back a former history.
 			l.minStart, l.cleanedTo = min(l.minStart, o.LogStart), 0
+			if emptying { // The new segment's name may not be durable yet.
+				l.minStart = min(l.minStart, l.storedStart)
+			}
 		}
 		l.history = h.below(o.LogEnd)
 		l.written = l.end
