@@ -38,12 +38,14 @@ func TestOwnTransactions(t *testing.T) {
 // TestOwnTransactionsHere runs the same tests against Odradek.
 func TestOwnTransactionsHere(t *testing.T) {
 	address := start(t, "auto.create.topics.enable=false", "group.initial.rebalance.delay.ms=0",
-		"transaction.partition.verification.enable=false").address
+		"transaction.partition.verification.enable=false", promptAborts).address
 	runTxnTests(t, address)
 	t.Run("open", func(t *testing.T) { openTxnTools(t, address) })
 }
 
-// runTxnTests checks the guarantees of clientlib's transactions on any broker.
+const promptAborts = "transaction.abort.timed.out.transaction.cleanup.interval.ms=200"
+
+// runTxnTests checks the guarantees of clientlib's transactions on any broker that has the setting promptAborts.
 func runTxnTests(t *testing.T, address string) {
 	t.Run("all or nothing", func(t *testing.T) { testTxnAtomicity(t, address) })
 	t.Run("fenced", func(t *testing.T) { testTxnFencing(t, address) })

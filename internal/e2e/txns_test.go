@@ -83,7 +83,8 @@ func TestOwnClientsTransactions(t *testing.T) {
 	for _, version := range []int16{2, 1} {
 		t.Run(fmt.Sprint("transaction.version ", version), func(t *testing.T) {
 			t.Parallel()
-			n := start(t, "group.initial.rebalance.delay.ms=0", "transaction.partition.verification.enable="+strconv.FormatBool(version == 2))
+			n := start(t, "group.initial.rebalance.delay.ms=0", promptAborts,
+				"transaction.partition.verification.enable="+strconv.FormatBool(version == 2))
 			setTransactionVersion(t, n.address, version)
 			runTxnTests(t, n.address)
 			if version == 1 { // Transactions cannot hang with transaction.version 2.

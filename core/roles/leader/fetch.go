@@ -176,10 +176,11 @@ func (l *Leader) fetchedReplica(req *api.FetchRequest, p *api.FetchPartition) (*
 		return l.replica.ReplicaFor(p.Topic, record.UUID{}, p.Partition)
 	}
 	t, ok := l.Committed.TopicByID(p.TopicID)
-	switch {
-	case !ok && p.Topic != "": // It was deleted during the session. franz-go reports an unknown ID to the application.
-		return nil, errcode.UnknownTopicOrPartition
-	case !ok:
+	if !ok {
+		// franz-go reports an unknown ID to the application, which needs that only to follow a recreated topic.
+		if _, isRecreated := l.Committed.Topic(p.Topic); p.Topic != "" && !isRecreated {
+			return nil, errcode.UnknownTopicOrPartition
+		}
 		return nil, errcode.UnknownTopicID
 	}
 	p.Topic = t.Name

@@ -39,7 +39,7 @@ var rules = []rule{
 	}},
 	{name: "session-turn", rare: true, holds: sessionTurn},
 	{name: "session-topic-gone", rare: true, holds: func(o *op, d *difference, _ kmsg.Response) bool {
-		return o.req.Key() == 1 && d.plain == "Topics.Partitions.ErrorCode" && d.ours == int64(3) &&
+		return o.req.Key() == 1 && d.plain == "Topics.Partitions.ErrorCode" && d.ours == int64(100) &&
 			d.kafka == int64(103)
 	}},
 	{name: "broker-configs", holds: func(o *op, d *difference, _ kmsg.Response) bool {
