@@ -25,6 +25,8 @@ func address(node int32, port int) string { return fmt.Sprintf("node-%d.invalid:
 
 // testDefaults are the settings that remove delays from tests.
 var testDefaults = map[string]string{
+	"transaction.abort.timed.out.transaction.cleanup.interval.ms": "1",
+
 	"log.flush.interval.messages":              "9223372036854775807",
 	"offsets.topic.num.partitions":             "1",
 	"transaction.state.log.num.partitions":     "1",
