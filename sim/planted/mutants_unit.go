@@ -127,10 +127,15 @@ func (s *mutantSweep) killedBy(ctx context.Context, t *tree, test goTest, ids []
 // the halves that fail.
 func culprits(ids []int, passes func([]int) bool, yield func(int) bool) bool {
 	for half := range slices.Chunk(ids, (len(ids)+1)/2) {
-		if passes(half) {
-			continue
+		more := true
+		switch {
+		case passes(half):
+		case len(half) == 1:
+			more = yield(half[0])
+		default:
+			more = culprits(half, passes, yield)
 		}
-		if len(half) == 1 && !yield(half[0]) || len(half) > 1 && !culprits(half, passes, yield) {
+		if !more {
 			return false
 		}
 	}

@@ -38,7 +38,8 @@ const (
 func (w *world) armFault(*log) {
 	w.faults.left = 1 + w.rng.IntN(pick(w.rng, 5, 20, 80))
 	w.faults.kind = pick(w.rng, crashFault, crashFault, errorFault)
-	if w.faults.target = ""; w.oneIn(4) { // These files have few of all operations.
+	w.faults.target = ""
+	if w.oneIn(4) { // These files have few of all operations.
 		w.faults.left, w.faults.kind = 1+w.rng.IntN(3), errorFault
 		w.faults.target = pick(w.rng, journal.File, formats.SnapshotSuffix, "-checkpoint", formats.MetadataFile)
 	}

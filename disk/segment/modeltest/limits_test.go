@@ -165,7 +165,8 @@ func (l *log) afterUndetectableLoss(promised record.Offset, o *contract.Opened) 
 		return promised
 	case len(o.Segments) == 0: // Only the name of the removed segment may have recorded the log start.
 		h.add(l, 0, endless)
-		if l.maxStart = max(l.maxStart, o.LogEnd); l.minStart != l.storedStart {
+		l.maxStart = max(l.maxStart, o.LogEnd)
+		if l.minStart != l.storedStart {
 			l.minStart = 0
 		}
 		return min(promised, l.floor)

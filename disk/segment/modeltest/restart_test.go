@@ -80,7 +80,8 @@ func (w *world) start(withFaults bool) {
 		// The copy of a failed move can outlive its deleted log. Recovery then reports the log as missing.
 		hasCopy := slices.ContainsFunc(found.Futures, func(c contract.Future) bool { return c.Stream == f.Stream })
 		isDeleted := l == nil || l.phase == deleted
-		if w.refused = isDeleted && hasCopy && f.Opened.Damage != ""; w.refused {
+		if isDeleted && hasCopy && f.Opened.Damage != "" {
+			w.refused = true
 			return
 		}
 		if isDeleted {

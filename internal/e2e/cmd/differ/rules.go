@@ -39,8 +39,8 @@ var rules = []rule{
 	}},
 	{name: "session-turn", rare: true, holds: sessionTurn},
 	{name: "session-topic-gone", rare: true, holds: func(o *op, d *difference, _ kmsg.Response) bool {
-		return o.req.Key() == 1 && d.plain == "Topics.Partitions.ErrorCode" && d.ours == int64(100) &&
-			d.kafka == int64(103)
+		isFetchError := o.req.Key() == 1 && d.plain == "Topics.Partitions.ErrorCode"
+		return isFetchError && d.ours == int64(100) && d.kafka == int64(103)
 	}},
 	{name: "broker-configs", holds: func(o *op, d *difference, _ kmsg.Response) bool {
 		return strings.Contains(d.path, "ResourceType=4 ResourceName=") && strings.Contains(d.plain, "Configs")
