@@ -138,9 +138,6 @@ func (c *sessionClient) compare() {
 		}
 		want := &full.Partitions[i]
 		got, ok := c.knows[name]
-		if want.Err == errcode.UnknownTopicID && got.err == errcode.UnknownTopicOrPartition {
-			want.Err = got.err // Only the session knows that the topic has existed.
-		}
 		if !ok || got != (known{want.Err, want.HighWatermark, want.LogStart}) {
 			c.t.Fatalf("%v: the client knows %+v (told: %t), a full fetch says %v hw=%d start=%d", name, got, ok,
 				want.Err, want.HighWatermark, want.LogStart)
@@ -335,34 +332,5 @@ func TestSessionEndedByAnother(t *testing.T) {
 	n.command(strings.Fields("fetch topics=a:0@0 session=last epoch-of-session=0 wait=0 conn=3"))
 	if code, ok := told[2]; !ok || code != errcode.FetchSessionIDNotFound || told[3] != errcode.None {
 		t.Errorf("answers by connection: %v; want %v for the one that waited", told, errcode.FetchSessionIDNotFound)
-	}
-}
-
-// franz-go passes UNKNOWN_TOPIC_ID to the application, and Kafka returns it only for an ID that was never resolved.
-func TestSessionNamesADeletedTopicAsKafkaDoes(t *testing.T) {
-	n := &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}, files: map[string][]byte{}}
-	n.command([]string{"boot"})
-	n.command(strings.Fields("create topic=a"))
-	topic, _ := n.core.Committed.Topic("a")
-	var session, epoch int32
-	fetch := func(asked ...api.FetchPartition) *api.FetchResponse {
-		var fx contract.Effects
-		req := &api.FetchRequest{ReplicaID: record.NoNode, SessionID: session, SessionEpoch: epoch, ByID: true,
-			Partitions: asked}
-		n.core.Step(n.now, &contract.Event{Kind: contract.EvRequest,
-			Request: &contract.Request{Conn: 1, Key: api.Fetch, Version: 13, Fetch: req}}, &fx)
-		session, epoch = fx.Replies[0].Fetch.SessionID, epoch+1
-		return fx.Replies[0].Fetch
-	}
-	known := api.FetchPartition{TopicID: topic.ID, CurrentEpoch: record.NoEpoch}
-	fetch(api.FetchPartition{TopicID: record.UUID{9}, CurrentEpoch: record.NoEpoch})
-	fetch(known)
-	n.command(strings.Fields("delete topic=a"))
-	got := map[record.UUID]errcode.Code{}
-	for _, p := range fetch(known).Partitions {
-		got[p.TopicID] = p.Err
-	}
-	if got[topic.ID] != errcode.UnknownTopicOrPartition || got[record.UUID{9}] != errcode.UnknownTopicID {
-		t.Errorf("the errors are %v", got)
 	}
 }

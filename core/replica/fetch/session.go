@@ -96,9 +96,7 @@ func (s *Session) ask(asked *api.FetchPartition) *Part {
 	if s.privileged && (asked.CurrentEpoch != p.Asked.CurrentEpoch || asked.Offset <= p.Asked.Offset) {
 		p.highWatermark = record.NoOffset
 	}
-	name := cmp.Or(asked.Topic, p.Asked.Topic) // A request by ID has no name, but the leader may have resolved it.
 	p.Asked = *asked
-	p.Asked.Topic = name
 	s.enqueue(p)
 	return p
 }

@@ -177,10 +177,6 @@ func (l *Leader) fetchedReplica(req *api.FetchRequest, p *api.FetchPartition) (*
 	}
 	t, ok := l.Committed.TopicByID(p.TopicID)
 	if !ok {
-		// franz-go reports an unknown ID to the application, which needs that only to follow a recreated topic.
-		if _, isRecreated := l.Committed.Topic(p.Topic); p.Topic != "" && !isRecreated {
-			return nil, errcode.UnknownTopicOrPartition
-		}
 		return nil, errcode.UnknownTopicID
 	}
 	p.Topic = t.Name

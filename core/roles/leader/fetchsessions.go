@@ -71,7 +71,6 @@ func (l *Leader) takeQueue(a *fetching) {
 		if rep, code := l.fetchedReplica(&req, &req.Partitions[i]); code == errcode.None {
 			l.replica.Audience(&req).Sessions.Register(part, rep.ID)
 		}
-		part.Asked.Topic = req.Partitions[i].Topic
 	}
 }
 

@@ -276,7 +276,6 @@ func (r *replicaView) read(p *fetchedPartition, got *fetchResult, room fetchRoom
 	case c.must(!r.mayRead(p.name) || r.topic != nil && !r.may(kmsg.ACLOperationRead, onTopic, r.topic.Name),
 		errcode.TopicAuthorizationFailed):
 	case c.must(r.topic == nil && req.Version >= 13, errcode.UnknownTopicID):
-		c.may(req.SessionEpoch > 0 || req.MaxWaitMillis > 0, errcode.UnknownTopicOrPartition) // deleted meanwhile
 	case r.part != nil && !r.leads() && (req.Version >= 11 || req.ReplicaID == -2):
 		returned = r.hosted(&c) && r.readFollower(&c, &p.asked, got)
 	case r.led(&c, max(p.asked.CurrentLeaderEpoch, -1)):

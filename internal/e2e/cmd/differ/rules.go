@@ -39,8 +39,7 @@ var rules = []rule{
 	}},
 	{name: "session-turn", rare: true, holds: sessionTurn},
 	{name: "session-topic-gone", rare: true, holds: func(o *op, d *difference, _ kmsg.Response) bool {
-		isFetchError := o.req.Key() == 1 && d.plain == "Topics.Partitions.ErrorCode"
-		return isFetchError && d.ours == int64(100) && d.kafka == int64(103)
+		return o.req.Key() == 1 && d.plain == "Topics.Partitions.ErrorCode" && d.ours == int64(100) && (d.kafka == int64(3) || d.kafka == int64(103))
 	}},
 	{name: "broker-configs", holds: func(o *op, d *difference, _ kmsg.Response) bool {
 		return strings.Contains(d.path, "ResourceType=4 ResourceName=") && strings.Contains(d.plain, "Configs")
