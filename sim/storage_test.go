@@ -20,8 +20,8 @@ func TestStorageFaultsAreSurvived(t *testing.T) {
 		{27, mark.Salvaged},
 		{16, mark.SeveralReplicasCorrupt},
 		{215, mark.MarkerCorrupt},
-		{215, mark.LogEndDamaged}, // a compacted log loses its active segment, and its node starts twice
-		{86, mark.LogEndDamaged},
+		{2, mark.LogEndDamaged},
+		{6, mark.LogEndDamaged},
 	} {
 		t.Run(fmt.Sprint(c.seed), func(t *testing.T) {
 			t.Parallel()
