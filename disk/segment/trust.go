@@ -117,7 +117,7 @@ func (r *recovery) known(sc *batchscan.Scanner, next record.Offset) (ok bool, er
 	if n := len(x.times) / timeEntry; n > 0 {
 		end.maxTS, end.maxAt = x.timeEntry(n - 1)
 	}
-	first := true
+	first, lastPos := true, int64(0)
 	for pos := int64(x.indexed()); pos < sc.End; {
 		b, err := sc.Header(pos)
 		if err != nil {
@@ -135,12 +135,18 @@ func (r *recovery) known(sc *batchscan.Scanner, next record.Offset) (ok bool, er
 		if b.BaseOffset < end.next || b.NextOffset() > next || b.MaxTimestamp > end.maxTS {
 			return false, nil
 		}
-		first = false
+		first, lastPos = false, pos
 		pos += int64(b.Size)
 		end.size, end.next = stream.Pos(pos), b.NextOffset()
 	}
 	if int64(end.size) != sc.End {
 		return false, nil
+	}
+	if sc.End > 0 && end.next < next { // Only the CRC tells a gap of compaction from a corrupt last offset.
+		_, err := sc.Batch(lastPos)
+		if isIntact, err := there(err); !isIntact {
+			return false, err
+		}
 	}
 	if ok, err := x.timesComplete(batchscan.New(sc.File, sc.Path, sc.End, batchscan.ReaderChunk)); !ok || err != nil {
 		return false, err
