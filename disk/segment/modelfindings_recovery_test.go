@@ -290,12 +290,14 @@ func TestTransactionIndexRevealsARemovedSegment(t *testing.T) {
 
 // The zeroed header parses as that of a batch with one offset. The others would look like a gap of compaction.
 func TestCorruptLastBatchOfASegmentLeavesNoGap(t *testing.T) {
-	m := newMarkerLog(t, "plain")
+	m := newMarkerLog(t, "")
+	first := build(spec{n: 1, pid: -1, ts: 1000}) // The time index names this batch, so it confirms nothing later.
+	m.submit(m.append(first))
 	m.submit(m.append(build(spec{n: 3, pid: -1})))
 	m.submit(contract.DiskOp{Kind: contract.DiskRoll, Base: m.end, State: m.state()})
 	m.submit(contract.DiskOp{Kind: contract.DiskCheckpoint, State: m.state()})
 	m.store(contract.RecoveryPointCheckpoint, m.end)
-	check(t, m.disk.Corrupt(segmentPath(0), m.starts[1]+23, make([]byte, 4))) // the last offset delta
+	check(t, m.disk.Corrupt(segmentPath(0), int64(first.Size)+23, make([]byte, 4))) // the last offset delta
 	if m.restart(); m.outcomes() != ".xxx" || m.opened.Lost[0].Gap {
 		t.Errorf("%s, want a loss of the whole batch", printOpened(m.opened))
 	}
