@@ -171,6 +171,28 @@ func TestExplainsEarlierChanges(t *testing.T) {
 	v.press("send", "eli", "The topic orders was deleted")
 }
 
+func TestTopicDeletedDuringAnAction(t *testing.T) {
+	d, err := start(t.Context(), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.close()
+	deleteAndSend := func(d *demo, ctx context.Context, key string) (string, error) {
+		if _, err := d.client.Admin().DeleteTopics(ctx, topic); err != nil {
+			return "", err
+		}
+		for { // the leader can accept a record before it sees the deletion
+			if _, err := d.sendWithKey(ctx, key); err != nil {
+				return "", err
+			}
+		}
+	}
+	d.finish(action{run: withTopic(deleteAndSend)}, "eli")
+	if text := d.snapshot().Outcome.Text; !strings.HasPrefix(text, "The topic orders was deleted") {
+		t.Errorf("the outcome is %q, want the deletion of the topic", text)
+	}
+}
+
 // TestRecoversFromStoppedBrokers restarts the brokers in the order in which they stopped, so that the broker with the
 // newest data returns last.
 func TestRecoversFromStoppedBrokers(t *testing.T) {

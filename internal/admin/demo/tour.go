@@ -46,12 +46,14 @@ type action struct {
 // runFunc gets the form's field "value", and returns the text to show if there is no error.
 type runFunc func(d *demo, ctx context.Context, value string) (string, error)
 
-// withTopic makes an action fail at once if it would wait in vain for the sample topic.
+var errTopicDeleted = fmt.Errorf("the topic %s was deleted: restart odradek demo to create it again", topic)
+
+// withTopic makes an action fail if it would wait in vain for the sample topic.
 func withTopic(run runFunc) runFunc {
 	return func(d *demo, ctx context.Context, value string) (string, error) {
 		topics, err := d.client.Admin().Topics(ctx, topic)
 		if clientlib.Code(err) == errcode.UnknownTopicOrPartition {
-			return "", fmt.Errorf("the topic %s was deleted: restart odradek demo to create it again", topic)
+			return "", errTopicDeleted
 		}
 		if err != nil {
 			return "", err
@@ -60,7 +62,25 @@ func withTopic(run runFunc) runFunc {
 		if offline && d.snapshot().Running() < brokerCount {
 			return "", errors.New("a partition is offline: start the stopped broker in step 6")
 		}
-		return run(d, ctx, value)
+		ctx, cancel := context.WithCancelCause(ctx)
+		defer cancel(nil)
+		d.running.Go(func() { d.watchTopic(ctx, cancel) })
+		text, err := run(d, ctx, value)
+		if err != nil && errors.Is(context.Cause(ctx), errTopicDeleted) {
+			return "", errTopicDeleted
+		}
+		return text, err
+	}
+}
+
+// watchTopic cancels an action when the sample topic is deleted. The check before the action is not enough, because
+// the broker that responds may not have seen the deletion yet.
+func (d *demo) watchTopic(ctx context.Context, cancel context.CancelCauseFunc) {
+	for sleep(ctx, pressWait) {
+		_, err := d.client.Admin().Topics(ctx, topic)
+		if clientlib.Code(err) == errcode.UnknownTopicOrPartition {
+			cancel(errTopicDeleted)
+		}
 	}
 }
 
