@@ -10,6 +10,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/producer"
 	"odradek/core/record"
+	"odradek/core/stream"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
@@ -300,5 +301,32 @@ func TestCorruptLastBatchOfASegmentLeavesNoGap(t *testing.T) {
 	check(t, m.disk.Corrupt(segmentPath(0), int64(first.Size)+23, make([]byte, 4))) // the last offset delta
 	if m.restart(); m.outcomes() != ".xxx" || m.opened.Lost[0].Gap {
 		t.Errorf("%s, want a loss of the whole batch", printOpened(m.opened))
+	}
+}
+
+func TestCompactedRecordsThatReturnHaveTheirEpoch(t *testing.T) {
+	m := newMarkerLog(t, "plain plain plain d1")
+	m.epochs = []stream.EpochStart{{Epoch: 1, Start: 3}} // The log start has moved, but is not stored yet.
+	m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskRoll, Stream: sid("a"), Base: m.end, State: m.state()}})
+	m.dir.syncAll()
+	m.store(contract.RecoveryPointCheckpoint, m.end)
+	data, _ := m.disk.Peek(segmentPath(0))
+	compacted := slices.Concat(data[m.starts[1]:m.starts[2]], data[m.starts[3]:]) // offsets 1 and 3
+	check(t, m.dir.onFile(segmentPath(0), func(file vfs.File) error {
+		return errors.Join(writeWhole(file, compacted, 0), file.Truncate(int64(len(compacted))))
+	}))
+	check(t, m.disk.Unlink("orders-0/"+formats.Label{Size: m.starts[4]}.Name()))
+	if m.restart(); len(m.opened.Epochs) != 1 || m.opened.Epochs[0].Start != 1 {
+		t.Errorf("%s, want an epoch that begins with the first batch", printOpened(m.opened))
+	}
+}
+
+func TestInterruptedCreationInheritsNoTopicID(t *testing.T) {
+	topic := sid("a").Topic
+	if formats.LostTopicID(nil, []string{formats.MetadataFile}, topic) {
+		t.Error("an empty partition.metadata alone identifies the listed topic")
+	}
+	if !formats.LostTopicID(nil, []string{formats.StartPrefix + "0", formats.MetadataFile}, topic) {
+		t.Error("a complete directory without segments does not identify the listed topic")
 	}
 }

@@ -17,7 +17,7 @@ import (
 // The start file of a partition directory follows its entry in the log start checkpoint, so that the offset moves with
 // the directory (design record 97).
 
-func isStartFile(name string) bool { return strings.HasPrefix(name, startup.StartPrefix) }
+func isStartFile(name string) bool { return strings.HasPrefix(name, formats.StartPrefix) }
 
 // setStartFile leaves exactly one start file in a directory that has the given names. It does not sync.
 func setStartFile(fs vfs.FS, folder string, names []string, id stream.ID, start record.Offset) (err error) {

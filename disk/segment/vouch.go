@@ -181,6 +181,10 @@ func (r *recovery) vouchEpochs(sc *batchscan.Scanner, x *index, end record.Offse
 			return err
 		}
 		e, begins := epochAt(r.epochs, at)
+		if inGap := ok && at < b.BaseOffset && b.BaseOffset < end; inGap && !begins { // check the next batch instead
+			at = b.BaseOffset
+			e, begins = epochAt(r.epochs, at)
+		}
 		if b.Legacy && !begins { // it has no epoch
 			continue
 		}

@@ -7,15 +7,13 @@ import (
 	"strings"
 
 	"odradek/core/record"
+	"odradek/disk/segment/formats"
 )
-
-// StartPrefix begins the name of a start file.
-const StartPrefix = "odradek-log-start-"
 
 // StartFile names the empty file by which a partition directory carries its log start offset (design record 97). The
 // offset is 0 if the first segment shows the log start.
 func StartFile(topic record.UUID, start record.Offset) string {
-	name := fmt.Sprintf("%s%d-%x", StartPrefix, int64(start), topic[:])
+	name := fmt.Sprintf("%s%d-%x", formats.StartPrefix, int64(start), topic[:])
 	return fmt.Sprintf("%s-%08x", name, crc32.ChecksumIEEE([]byte(name)))
 }
 
@@ -23,7 +21,7 @@ func StartFile(topic record.UUID, start record.Offset) string {
 func CarriedStart(topic record.UUID, names []string) record.Offset {
 	start := record.NoOffset
 	for _, name := range names {
-		rest, ok := strings.CutPrefix(name, StartPrefix)
+		rest, ok := strings.CutPrefix(name, formats.StartPrefix)
 		if !ok {
 			continue
 		}
