@@ -401,6 +401,8 @@ func (r *replicaView) hosted(c *errorCauses) bool {
 	if r.Present {
 		return !c.must(r.Offline, errcode.KafkaStorageError) && !c.must(!assigned, errcode.NotLeaderOrFollower)
 	}
+	// A late report of corruption can mark a replica as lost that was removed and added again meanwhile.
+	c.may(r.part.DirectoryOf(record.NodeID(r.broker.ID)) == image.DirLost, errcode.KafkaStorageError)
 	// A new replica waits until the files of an earlier topic of its name are gone, and until its metadata is durable.
 	earlier, recreated := r.logs.cluster.created[r.topic.Name]
 	waits := recreated && earlier != r.topic.ID || len(r.images) > 1 || !r.logs.cluster.Alone
