@@ -330,3 +330,14 @@ func TestInterruptedCreationInheritsNoTopicID(t *testing.T) {
 		t.Error("a complete directory without segments does not identify the listed topic")
 	}
 }
+
+func TestLoweredRecoveryPointHidesNoLaterCorruption(t *testing.T) {
+	m := newMarkerLog(t, "plain roll plain plain point")
+	m.store(contract.HighWatermarkCheckpoint, 0)
+	check(t, m.disk.MakeUnreadable(segmentPath(0), 0, m.starts[1]))
+	m.restart()
+	check(t, m.disk.Corrupt(segmentPath(1), 0, make([]byte, m.starts[3]-m.starts[1])))
+	if m.restart(); m.outcomes() != "xxx" {
+		t.Errorf("%s, want a loss of all three offsets", printOpened(m.opened))
+	}
+}

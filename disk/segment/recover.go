@@ -165,7 +165,7 @@ func (r *recovery) run(names []string) error {
 			}
 		}
 	}
-	if r.closes {
+	if r.closes || r.losesProofOfSync() {
 		if err := r.goOn(); err != nil {
 			return err
 		}

@@ -2,9 +2,11 @@ package segment
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
+	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/disk/vfs"
 )
@@ -43,6 +45,16 @@ func (r *recovery) markForRescan(from record.Offset) error {
 		return err
 	}
 	return nil
+}
+
+// losesProofOfSync reports whether the lower recovery point would no longer show that records of the active segment
+// are durable. Corruption of those records would then look like an interrupted write, unless the segment is closed.
+func (r *recovery) losesProofOfSync() bool {
+	last := r.log.last()
+	if last == nil || last.size == 0 || last.base >= r.rescan.storedPoint {
+		return false
+	}
+	return slices.ContainsFunc(r.lost, func(x contract.OffsetRange) bool { return !x.Gap })
 }
 
 // dropRescanMarks removes the marks of losses that are repaired, or that the stored recovery point no longer hides.
