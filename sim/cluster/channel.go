@@ -35,6 +35,7 @@ type Channel struct {
 	Since      int64  // the event in which it was accepted
 	Taken      bool   // it was accepted
 	broken     bool   // it was reset, or refused
+	inBacklog  bool   // it waits for a paused process to accept it
 	halfOpen   bool   // one side learns late that it is broken
 	LosesReply bool   // it breaks when the next answer is about to be sent
 	throttled  bool   // it has had limited bandwidth
@@ -93,6 +94,10 @@ func (w *World) Dial(end clientEnd, name, addr string) *Channel {
 // connect reaches the node: it accepts once it is ready.
 func (ch *Channel) connect(e *Event) {
 	n := ch.Node
+	if ch.inBacklog && ch.broken { // breakLinks has refused it
+		return
+	}
+	ch.inBacklog = ch.w.Now < n.PausedUntil
 	if until := max(n.PausedUntil, ch.heldUp(simnet.Server)); ch.w.Now < until {
 		e.At = until
 		ch.w.Heap.Push(*e)
@@ -271,6 +276,9 @@ func (w *World) breakLinks(n *Node) {
 	for _, ch := range w.Links {
 		if ch.Node == n && ch.Taken || ch.From == n {
 			ch.Reset(w.network.IntN(2) == 0)
+		} else if ch.Node == n && ch.inBacklog && !ch.broken {
+			ch.broken = true
+			w.After(0, Event{Kind: EvAnswered, Who: ch.ID})
 		}
 	}
 }
