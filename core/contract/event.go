@@ -181,6 +181,8 @@ type OffsetRange struct {
 	// LostMarker is not 0 if the batches are intact, but include a transaction whose outcome is unknown. It is the
 	// first lost offset that may have held the transaction's marker.
 	LostMarker record.Offset
+	// Merged is set if the range has absorbed others at runtime. Its batches are then not all intact.
+	Merged bool
 }
 
 // Undecided reports whether the range is lost only because the outcome of a transaction is unknown.

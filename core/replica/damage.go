@@ -54,7 +54,7 @@ func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
 		overlaps := x.From < lost.To && lost.From < x.To
 		if overlaps {
 			all.From, all.To = min(all.From, x.From), max(all.To, x.To)
-			all.LostMarker = max(all.LostMarker, x.LostMarker)
+			all.LostMarker, all.Merged = max(all.LostMarker, x.LostMarker), true
 		}
 		return overlaps
 	})
@@ -123,6 +123,18 @@ func (r *Replica) IntactEnd(from, end record.Offset) record.Offset {
 	for i := range r.Lost {
 		if r.Lost[i].From > from {
 			return min(end, r.Lost[i].From)
+		}
+	}
+	return end
+}
+
+// CopyableEnd returns the offset up to which a follower may copy from an offset on, which is at most end. It is from if
+// that offset is corrupt. A follower may copy the batches of an undecided transaction, because its own former segments
+// may have the marker that this replica has lost.
+func (r *Replica) CopyableEnd(from, end record.Offset) record.Offset {
+	for _, x := range r.Lost {
+		if intact := x.Undecided() && !x.Merged; !intact && x.To > from {
+			return min(end, max(x.From, from))
 		}
 	}
 	return end

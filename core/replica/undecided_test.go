@@ -18,3 +18,14 @@ func TestTruncationReopensUndecidedTransaction(t *testing.T) {
 		}
 	}
 }
+
+func TestFollowerMayCopyUndecidedTransaction(t *testing.T) {
+	var rep Replica
+	rep.Lost = []contract.OffsetRange{{From: 2, To: 4, LostMarker: 6}, {From: 6, To: 7},
+		{From: 8, To: 10, LostMarker: 10, Merged: true}}
+	for from, want := range map[record.Offset]record.Offset{0: 6, 3: 6, 6: 6, 7: 8, 9: 9, 10: 12} {
+		if end := rep.CopyableEnd(from, 12); end != want {
+			t.Errorf("a follower may copy from offset %d up to %d, want %d", from, end, want)
+		}
+	}
+}

@@ -49,3 +49,16 @@ func TestFetchOfACorruptLogReliesOnNoReadAhead(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyFollowersFetchAnUndecidedTransaction(t *testing.T) {
+	n, rep := newNode(t)
+	n.assign(rep, n.Self, n.Self)
+	rep.Lost = []contract.OffsetRange{{From: 0, To: 1, LostMarker: 1}, {From: 1, To: 2}}
+	if got := n.fetch(rep, record.NoNode, "", 0).Err; got != errcode.CorruptMessage {
+		t.Errorf("a consumer gets %v, want CORRUPT_MESSAGE", got)
+	}
+	n.fetch(rep, 2, "", 0)
+	if jobs := n.Effects.Jobs; len(jobs) != 1 || jobs[0].Locate[0].Limit != 1 {
+		t.Errorf("the fetch of a follower starts the jobs %+v, want a read up to offset 1", jobs)
+	}
+}

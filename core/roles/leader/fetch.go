@@ -153,13 +153,24 @@ func (l *Leader) fetchable(req *api.FetchRequest, p *api.FetchPartition) (*repli
 		return rep, errcode.OffsetOutOfRange
 	case p.Offset < rep.Start:
 		return rep, l.remoteCode(req, rep, p)
-	case rep.IsLost(p.Offset):
+	case intactEnd(req, rep, p.Offset, p.Offset+1) == p.Offset:
 		return rep, l.corruptionCode(req, rep)
 	case req.ReplicaID >= 0 && rep.EpochEndIsLost(p.LastFetchedEpoch, p.Offset) &&
 		!slices.Contains(rep.Assigned().ISR, req.ReplicaID):
 		return rep, errcode.CorruptMessage
 	}
 	return rep, errcode.None
+}
+
+// intactEnd limits the offsets from from to end to those that no corruption keeps from the sender of a fetch.
+func intactEnd(req *api.FetchRequest, rep *replica.Replica, from, end record.Offset) record.Offset {
+	switch {
+	case req.ReplicaID >= 0:
+		return rep.CopyableEnd(from, end)
+	case rep.IsLost(from):
+		return from
+	}
+	return rep.IntactEnd(from, end)
 }
 
 // corruptionCode is the error for a fetch of corrupt offsets. If another replica is in sync, it is about to become the
@@ -268,7 +279,7 @@ func (l *Leader) answerFetch(a *fetching, locate bool) {
 		if whole {
 			room = max(room, rep.Ring.LeastFetch(p.Offset))
 		}
-		end := rep.IntactEnd(p.Offset, readEnd(req, rep))
+		end := intactEnd(req, rep, p.Offset, readEnd(req, rep))
 		var n int64
 		result.Extents, n = rep.Ring.Extents(nil, rep.ID, p.Offset, end, room, whole)
 		l.chargeThrottle(req, rep, p, result)
@@ -380,7 +391,7 @@ func (l *Leader) locateFetch(a *fetching) {
 		read.places = append(read.places, i)
 		read.generations = append(read.generations, rep.Generation)
 		job.Locate = append(job.Locate, contract.LocatePartition{Stream: rep.ID, From: p.Offset,
-			Limit: rep.IntactEnd(p.Offset, readEnd(req, rep)), MaxBytes: l.maxBytes(req, rep, p),
+			Limit: intactEnd(req, rep, p.Offset, readEnd(req, rep)), MaxBytes: l.maxBytes(req, rep, p),
 			Committed: req.Isolation == api.ReadCommitted && req.ReplicaID < 0, MayReadAhead: len(rep.Lost) == 0})
 		if chunk != nil {
 			n := len(job.Locate)
