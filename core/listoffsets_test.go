@@ -109,7 +109,8 @@ func TestListOffsetsByTimeOfANewTopic(t *testing.T) {
 func TestListOffsetsByTimeOfADeletedRecord(t *testing.T) {
 	for found, want := range map[record.Offset]errcode.Code{7: errcode.NotLeaderOrFollower,
 		8: errcode.None} { // any order: each by itself
-		n, _ := asking(t, "boot", "create topic=a", "boot streams=1", "opened topic=a start=8 end=20 hw=20")
+		n, _ := asking(t, "boot", "create topic=a", "produce topic=a n=8", "deleterecords topic=a", "boot streams=1",
+			"opened topic=a start=8 end=20 hw=20")
 		var jobs []contract.Job
 		var replies []contract.Reply
 		n.watch = func(fx *contract.Effects) {

@@ -50,6 +50,8 @@ func (c *Core) onAnswered(ev *contract.Event) {
 		c.follower.OnReported(resp)
 	case env.CallAlterPartition:
 		c.leader.OnAlterPartition(resp)
+	case env.CallBounds:
+		c.leader.OnBoundsAnswered()
 	case env.CallProducerIDs:
 		c.shards.OnProducerIDs(resp)
 	case env.CallOfGroup:

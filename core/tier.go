@@ -61,7 +61,7 @@ func (c *Core) serveTier(budget int) {
 			}
 		}
 		for _, id := range r.Started {
-			c.leader.TierStartMoved(id)
+			c.leader.LogStartMoved(id)
 		}
 		for _, id := range r.Readable {
 			c.leader.RemoteReadable(id)

@@ -18,7 +18,12 @@ func (s *State) AlterPartition(img *image.Image, req *kmsg.AlterPartitionRequest
 		response.ErrorCode = int16(code)
 		return nil, response
 	}
-	var records []image.Record
+	proposals, err := image.ProposedBounds(req)
+	if err != nil {
+		response.ErrorCode = int16(errcode.InvalidRequest)
+		return nil, response
+	}
+	records := commitBounds(img, b.ID, proposals)
 	e := s.newElection(img)
 	seen := map[place]bool{}
 	for i := range req.Topics {

@@ -39,6 +39,7 @@ const (
 	CallDeadLetters     // a batch of dead letters, by bundle
 	CallAlterTier       // tier pointers and the steps of restore points
 	CallProbe           // a probe of another broker, by ID
+	CallBounds          // proposed bounds of deletion
 )
 
 // These continuations handle disk reads.

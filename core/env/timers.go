@@ -53,6 +53,7 @@ const (
 
 	TimerMirrorAppend // the timeout of a MirrorAppend that waits for its commit
 	TimerMeasure      // the next measurement of disk and peer waits
+	TimerBounds       // a retry of proposed bounds of deletion
 )
 
 // OfOne reports whether a timer belongs to a single request, log or client. The other timers are periodic.

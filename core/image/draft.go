@@ -26,7 +26,7 @@ type Draft struct {
 	fresh map[record.UUID]*Topic // topics of this draft that no image holds: they may be changed in place
 	own   struct {
 		topics, topicIDs, brokers, controllers, configs, features, quotas, acls, credentials, tokens owner
-		pointers, tombstones, restores, mirrors, mirrored                                            owner
+		pointers, tombstones, restores, mirrors, mirrored, bounds, born                              owner
 	}
 }
 
@@ -104,6 +104,7 @@ func (d *Draft) replay(r Record) error {
 	case *RegisterBrokerRecord:
 		put(&d.img.brokers, &d.own.brokers, nodeKey(r.BrokerID), brokerOf(r))
 		d.checkLowestProducerFeature(r)
+		d.checkBoundsMarker(r.Features)
 	case *UnregisterBrokerRecord:
 		if _, err := d.broker(r.BrokerID, r.BrokerEpoch); err != nil {
 			return err
@@ -117,6 +118,9 @@ func (d *Draft) replay(r Record) error {
 		return d.brokerChange(r)
 	case *RegisterControllerRecord:
 		put(&d.img.controllers, &d.own.controllers, nodeKey(r.ControllerID), r)
+		d.checkBoundsMarker(r.Features)
+	case *NoOpRecord:
+		return d.replayBounds(r.Bounds)
 	case *UnregisterControllerRecord:
 		remove(&d.img.controllers, &d.own.controllers, nodeKey(r.ControllerID))
 	case *FeatureLevelRecord:
@@ -153,7 +157,7 @@ func (d *Draft) replayAccess(r Record) error {
 		put(&d.img.tokens, &d.own.tokens, nameKey(r.TokenID), r)
 	case *RemoveDelegationTokenRecord:
 		remove(&d.img.tokens, &d.own.tokens, nameKey(r.TokenID))
-	case *NoOpRecord, *ZkMigrationStateRecord, *BeginTransactionRecord, *EndTransactionRecord, *AbortTransactionRecord:
+	case *ZkMigrationStateRecord, *BeginTransactionRecord, *EndTransactionRecord, *AbortTransactionRecord:
 	default:
 		return d.replayMirror(r)
 	}
@@ -168,6 +172,9 @@ func (d *Draft) topic(r *TopicRecord) error {
 		return inconsistent("ID %s of topic %q is already used by topic %q", r.ID, r.Name, t.Name)
 	}
 	d.setTopic(&Topic{Name: r.Name, ID: r.ID})
+	if r.Bounded {
+		put(&d.img.bounds.born, &d.own.born, uuidKey(r.ID), struct{}{})
+	}
 	d.abandonRestorePoint()
 	return nil
 }
@@ -207,6 +214,7 @@ func (d *Draft) removeTopic(r *RemoveTopicRecord) error {
 	delete(d.fresh, t.ID)
 	d.removeFromTier(t)
 	d.removeMirrored(t)
+	d.removeBounds(t)
 	d.abandonRestorePoint()
 	return nil
 }

@@ -3,6 +3,7 @@ package image
 import (
 	"slices"
 
+	"odradek/core/stream"
 	"odradek/core/tier"
 )
 
@@ -23,8 +24,12 @@ func (d *Draft) replayTier(r Record) error {
 			return inconsistent("topic %s has no tombstone", r.Topic)
 		}
 	case *RestoreRecord:
-		if _, found := lookup(&d.img.topicIDs, uuidKey(r.TopicID)); !found {
+		t, found := lookup(&d.img.topicIDs, uuidKey(r.TopicID))
+		if !found {
 			return inconsistent("no topic with ID %s exists", r.TopicID)
+		}
+		for i := range t.Partitions {
+			d.suspendBounds(stream.ID{Topic: t.ID, Partition: int32(i)})
 		}
 		put(&s.restores, &d.own.restores, uuidKey(r.TopicID), &r.Restore)
 		d.addSource(r.Restore.Source)
@@ -62,6 +67,9 @@ func (d *Draft) replayTierPointer(r *TierPointerRecord) error {
 		s.borrowers++
 	}
 	put(&s.pointers, &d.own.pointers, k, &r.Pointer)
+	if r.Pointer.Tiered {
+		d.suspendBounds(stream.ID{Topic: r.TopicID, Partition: r.PartitionID})
+	}
 	return nil
 }
 

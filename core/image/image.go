@@ -39,6 +39,7 @@ type Image struct {
 	kraft          int16 // level of kraft.version
 	tier           tierState
 	mirror         mirrorState
+	bounds         boundsState
 }
 
 // Empty returns the image before the first record.

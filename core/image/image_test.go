@@ -89,7 +89,7 @@ func (w world) draw(t *rapid.T) []Record {
 
 func (w world) drawTopic(t *rapid.T, name *rapid.Generator[string]) []Record {
 	id := uid(rapid.IntRange(0, 5).Draw(t, "id"))
-	records := []Record{&TopicRecord{name.Draw(t, "name"), id}}
+	records := []Record{&TopicRecord{Name: name.Draw(t, "name"), ID: id}}
 	for i := range rapid.IntRange(0, 3).Draw(t, "partitions") {
 		records = append(records, w.drawPartition(t, id, int32(i)))
 	}
@@ -249,7 +249,7 @@ func checkFold(t *rapid.T, img *Image) {
 
 func TestRecordsInKafkasOrder(t *testing.T) {
 	img, err := Empty().Replay([]Record{
-		&FeatureLevelRecord{"group.version", 1}, &UserScramCredentialRecord{Name: "u", Mechanism: 1}, &TopicRecord{"t", uid(1)},
+		&FeatureLevelRecord{"group.version", 1}, &UserScramCredentialRecord{Name: "u", Mechanism: 1}, &TopicRecord{Name: "t", ID: uid(1)},
 		&PartitionRecord{TopicID: uid(1), PartitionID: 1}, &PartitionRecord{TopicID: uid(1)}, &ProducerIDsRecord{NextProducerID: 1000},
 		&ConfigRecord{ResourceType: 2, ResourceName: "t", Name: "k", Value: text("v")}, &FeatureLevelRecord{MetadataVersion, 29},
 		&RegisterControllerRecord{}, &RegisterBrokerRecord{}, &AccessControlEntryRecord{}, &DelegationTokenRecord{},
@@ -302,14 +302,14 @@ func TestReplayerTransactions(t *testing.T) {
 		return img
 	}
 	see(-1)
-	apply(nil, &TopicRecord{"a", uid(1)}, &BeginTransactionRecord{}, &TopicRecord{"b", uid(2)})
+	apply(nil, &TopicRecord{Name: "a", ID: uid(1)}, &BeginTransactionRecord{}, &TopicRecord{Name: "b", ID: uid(2)})
 	first := see(0, "a")
 	if !p.Open() || p.Applied().Offset != 2 || see(0, "a") != first {
 		t.Error("the open transaction shows, or the image is made anew")
 	}
-	apply(nil, &RemoveTopicRecord{uid(1)}, &EndTransactionRecord{}, &TopicRecord{"c", uid(3)})
+	apply(nil, &RemoveTopicRecord{uid(1)}, &EndTransactionRecord{}, &TopicRecord{Name: "c", ID: uid(3)})
 	see(5, "b", "c")
-	apply(nil, &BeginTransactionRecord{}, &RemoveTopicRecord{uid(2)}, &TopicRecord{"d", uid(4)}, &AbortTransactionRecord{})
+	apply(nil, &BeginTransactionRecord{}, &RemoveTopicRecord{uid(2)}, &TopicRecord{Name: "d", ID: uid(4)}, &AbortTransactionRecord{})
 	see(9, "b", "c")
 	p.Skip(At{Offset: 10})
 	see(10, "b", "c")
@@ -320,11 +320,11 @@ func TestReplayerTransactions(t *testing.T) {
 }
 
 func TestReplayRefusesGaps(t *testing.T) {
-	_, err := Empty().Replay([]Record{&TopicRecord{"t", uid(1)}, &PartitionRecord{TopicID: uid(1), PartitionID: 1}}, At{})
+	_, err := Empty().Replay([]Record{&TopicRecord{Name: "t", ID: uid(1)}, &PartitionRecord{TopicID: uid(1), PartitionID: 1}}, At{})
 	if !errors.Is(err, ErrInconsistent) {
 		t.Error(err)
 	}
-	_, err = Empty().Replay([]Record{&TopicRecord{"t", uid(1)}, &PartitionRecord{TopicID: uid(1), PartitionID: 1 << 30}}, At{})
+	_, err = Empty().Replay([]Record{&TopicRecord{Name: "t", ID: uid(1)}, &PartitionRecord{TopicID: uid(1), PartitionID: 1 << 30}}, At{})
 	if !errors.Is(err, ErrInconsistent) {
 		t.Error(err)
 	}
@@ -334,7 +334,7 @@ func TestReplayRefusesGaps(t *testing.T) {
 func BenchmarkPartitionChange(b *testing.B) {
 	d := Empty().Draft()
 	for i := range 20000 {
-		if d.Replay(&TopicRecord{fmt.Sprint("topic-", i), uid(i)}) != nil ||
+		if d.Replay(&TopicRecord{Name: fmt.Sprint("topic-", i), ID: uid(i)}) != nil ||
 			d.Replay(&PartitionRecord{TopicID: uid(i), Replicas: []record.NodeID{1}, Isr: []record.NodeID{1}}) != nil {
 			b.Fatal("replay")
 		}
@@ -355,7 +355,7 @@ func BenchmarkPartitionChange(b *testing.B) {
 func BenchmarkTopicByID(b *testing.B) {
 	d := Empty().Draft()
 	for i := range 20000 {
-		_ = d.Replay(&TopicRecord{fmt.Sprint("topic-", i), uid(i)})
+		_ = d.Replay(&TopicRecord{Name: fmt.Sprint("topic-", i), ID: uid(i)})
 	}
 	img, _ := d.Freeze(At{})
 	b.ReportAllocs()
@@ -368,13 +368,13 @@ func BenchmarkTopicByID(b *testing.B) {
 
 // What random batches hit too rarely.
 func TestReplayInOneBatch(t *testing.T) {
-	make := []Record{&TopicRecord{"t", uid(1)}, &PartitionRecord{TopicID: uid(1)}, &RemoveTopicRecord{uid(1)}}
+	make := []Record{&TopicRecord{Name: "t", ID: uid(1)}, &PartitionRecord{TopicID: uid(1)}, &RemoveTopicRecord{uid(1)}}
 	for _, late := range []Record{&PartitionRecord{TopicID: uid(1)}, &PartitionChangeRecord{TopicID: uid(1)}, &RemoveTopicRecord{uid(1)}} {
 		if _, err := Empty().Replay(append(slices.Clone(make), late), At{}); !errors.Is(err, ErrInconsistent) {
 			t.Errorf("%s after the topic was removed: %v", late.Type(), err)
 		}
 	}
-	img, err := Empty().Replay(append(make, &TopicRecord{"t", uid(2)}), At{})
+	img, err := Empty().Replay(append(make, &TopicRecord{Name: "t", ID: uid(2)}), At{})
 	if topic, ok := img.Topic("t"); err != nil || !ok || topic.ID != uid(2) || len(topic.Partitions) != 0 {
 		t.Error("a topic removed and made anew in one batch")
 	}

@@ -210,13 +210,20 @@ func (r *ProducerIDsRecord) code(c *coder.Coder, _ int16) {
 	c.End()
 }
 
-// NoOpRecord changes nothing; a commit of it shows that the leader can commit.
-type NoOpRecord struct{}
+// NoOpRecord changes nothing for Kafka; a commit of it shows that the leader can commit. It can carry bounds of
+// deletion in a tagged field.
+type NoOpRecord struct{ Bounds []PartitionBounds }
 
 // Type returns TypeNoOp.
 func (*NoOpRecord) Type() Type { return TypeNoOp }
 
-func (*NoOpRecord) code(c *coder.Coder, _ int16) { c.End() }
+func (r *NoOpRecord) code(c *coder.Coder, _ int16) {
+	c.TagsAndOwn(0, func(uint32) bool {
+		coder.Array(c, &r.Bounds, 50, codeBounds)
+		c.OmitIf(len(r.Bounds) == 0)
+		return true
+	})
+}
 
 // ZkMigrationStateRecord is read and ignored since Kafka 4.0.
 type ZkMigrationStateRecord struct{ State int8 }

@@ -7,8 +7,9 @@ import (
 
 // TopicRecord creates a topic without partitions.
 type TopicRecord struct {
-	Name string
-	ID   record.UUID
+	Name    string
+	ID      record.UUID
+	Bounded bool // of our own: its partitions begin with committed bounds of deletion
 }
 
 // Type returns TypeTopic.
@@ -17,7 +18,11 @@ func (*TopicRecord) Type() Type { return TypeTopic }
 func (r *TopicRecord) code(c *coder.Coder, _ int16) {
 	c.String(&r.Name)
 	c.UUID(&r.ID)
-	c.End()
+	c.TagsAndOwn(0, func(uint32) bool {
+		c.OmitIf(!r.Bounded)
+		c.Bool(&r.Bounded)
+		return true
+	})
 }
 
 // RemoveTopicRecord removes a topic with its partitions and configs.

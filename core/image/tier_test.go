@@ -143,7 +143,7 @@ func TestTierRecordsRoundTrip(t *testing.T) {
 
 func TestPointerUpdateSharesTheRest(t *testing.T) {
 	id := uid(1)
-	old, err := Empty().Replay([]Record{&TopicRecord{"a", id}, &PartitionRecord{TopicID: id},
+	old, err := Empty().Replay([]Record{&TopicRecord{Name: "a", ID: id}, &PartitionRecord{TopicID: id},
 		&BackupRecord{tier.Backup{Number: 1, Phase: tier.Data}}}, At{})
 	if err != nil {
 		t.Fatal(err)

@@ -174,12 +174,10 @@ func (l *Logs) checkpointed(rep *Replica, k checkpoint.Kind) (record.Offset, boo
 	return start, ok
 }
 
-// CheckpointStored looks again at partitions that waited for a file, and returns which it was.
-func (l *Logs) CheckpointStored(slot contract.Slot, version uint64) checkpoint.Kind {
-	stored := l.logdir.Files.Stored(slot, version)
+// CheckpointStored looks again at partitions that waited for a file.
+func (l *Logs) CheckpointStored(slot contract.Slot, version uint64) {
+	l.logdir.Files.Stored(slot, version)
 	l.QueueChanges(l.logdir.Files.TakeDeferred(slot.Dir)...)
-	l.reportStoredStarts()
-	return stored
 }
 
 // MarksDue writes the high watermarks of the directories in which one has moved.

@@ -10,21 +10,10 @@ import (
 // both directories checkpoint the log start offset. Deleted records then stay deleted, whichever directory recovery
 // finds the log in.
 
-// DirVersion identifies a version of a directory's log start checkpoint.
-type DirVersion struct {
-	Dir     stream.DirID
-	Version uint64
-}
-
-// WantLogStart schedules the checkpoint of a log's start offset in every directory where recovery may find the log. It
-// returns the versions to wait for.
-func (l *Logs) WantLogStart(rep *Replica) []DirVersion {
-	files := []DirVersion{{rep.Dir, l.logdir.Files.Want(rep.Dir, checkpoint.LogStarts)}}
-	if m := l.Moves.Of(rep.ID); m.Bound() {
-		l.WantLogStartOfCopy(rep.ID)
-		files = append(files, DirVersion{m.Dir, m.Starts})
-	}
-	return files
+// WantLogStart schedules the log start checkpoint of a replica's directory, and of the target of its move.
+func (l *Logs) WantLogStart(rep *Replica) {
+	l.logdir.Files.Want(rep.Dir, checkpoint.LogStarts)
+	l.WantLogStartOfCopy(rep.ID)
 }
 
 // WantLogStartOfCopy schedules the log start checkpoint in the target directory of a move, if the copy may replace the

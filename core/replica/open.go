@@ -21,6 +21,10 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	if id.Partition == 0 {
 		l.reportIgnored(t.Name, ignored)
 	}
+	if startNeedsCheckpoint(o) {
+		l.CheckpointLogStart(id, o.LogStart)
+	}
+	o = l.withMissingStart(id, o)
 	var inStore tierState
 	inStore.configureStored(l.NodeConfig(), t.Name, &cfg)
 	log := stream.NewLog(id, o.Dir, o.LogStart, o.LogEnd, o.Durable, o.Segments, o.Epochs)
@@ -49,9 +53,6 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	rep.Floor, rep.Point = rep.HighWatermark(), rep.limitToIntact(min(o.RecoveryPoint, o.LogEnd))
 	if rep.HasUndecided() { // only a recovery that scans the transaction finds that again
 		l.logdir.Files.Want(o.Dir, checkpoint.RecoveryPoints)
-	}
-	if startNeedsCheckpoint(o) {
-		l.CheckpointLogStart(id, o.LogStart)
 	}
 	if o.Damage != "" {
 		l.watchLost(id)

@@ -1,10 +1,17 @@
 package replica
 
 import (
+	"math"
+	"slices"
+
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/errcode"
+	"odradek/core/record"
+	"odradek/core/stream"
 )
+
+// maxSlackMs bounds the result of slackMs.
+const maxSlackMs = 3_600_000
 
 // StartRetention schedules the next retention check. It is first called when all logs are recovered.
 func (l *Logs) StartRetention() { l.After(env.Key(env.TimerRetention, 0), l.Config.RetentionCheckMs) }
@@ -15,7 +22,7 @@ func (l *Logs) RetentionDue() {
 	l.StartRetention()
 }
 
-// DeleteOldSegmentsSlice checks up to n partitions and deletes their expired segments.
+// DeleteOldSegmentsSlice checks up to n partitions for expired segments.
 func (l *Logs) DeleteOldSegmentsSlice(n int) {
 	if len(l.retentionQueue) == 0 { // the common case
 		return
@@ -32,28 +39,101 @@ func (l *Logs) DeleteOldSegmentsSlice(n int) {
 	}
 }
 
-// deleteOldSegments deletes a partition's expired segments. If the active segment has expired too, it first rolls an
-// empty segment with a snapshot of the log's state. The name of that file is then the only record of the log end
-// offset.
+// deleteOldSegments deletes the segments that have no record above the log start. A leader also proposes the log start
+// that retention leaves.
 func (l *Logs) deleteOldSegments(rep *Replica) {
-	if rep.Failed() != errcode.None || rep.Cutting() || rep.Held || rep.Restoring || rep.Leading() && rep.StartInTier ||
-		l.DeletionsPaused() {
+	isBusy := rep.Cutting() || rep.Held || rep.Restoring
+	if !rep.isOnline() || isBusy || rep.Leading() && rep.StartInTier || l.DeletionsPaused() {
 		return
 	}
-	start, rest, ok := rep.ExpiresBelow(l.HoldLimit(rep), l.ExpiryTime())
-	if !ok {
-		return
+	if rep.HasDeletedSegment() {
+		l.deleteLocally(rep, rep.Start)
 	}
-	if rest {
+	if rep.Leading() {
+		l.proposeRetention(rep)
+	}
+}
+
+// proposeRetention proposes the bounds that a leader's retention check finds. If the log has merely grown, it does so
+// once per slackMs. A copy of the log cannot tell when the records after the last proposal have arrived.
+func (l *Logs) proposeRetention(rep *Replica) {
+	before := l.nextBounds(rep)
+	b := rep.withTombstones(before)
+	if l.Committed.CommitsBounds() {
+		slack := rep.slackMs()
+		if rep.readOnly { // the records of a mirror are as old as in its source
+			slack = math.MaxInt64
+		}
+		b = rep.Survey(b, slack, l.Now.Wall)
+	}
+	limit := min(rep.HighWatermark(), l.HoldLimit(rep))
+	b.Start = max(b.Start, rep.ExpiredSinceArrival(rep.Retention, b.Late, l.ExpiryTime(), limit))
+	hasOnlyGrown := b.Start == before.Start && b.Tombstones == before.Tombstones && slices.Equal(b.Late, before.Late)
+	if isRecent := rep.surveyedAtMs > 0 && l.NowMs()-rep.surveyedAtMs < rep.slackMs(); hasOnlyGrown && isRecent {
+		b = before
+	} else {
+		rep.surveyedAtMs = l.NowMs()
+	}
+	l.propose(rep, b)
+}
+
+// slackMs is the precision with which the cluster knows when a partition's records have arrived.
+func (r *Replica) slackMs() int64 {
+	if r.Retention.Ms < 0 {
+		return maxSlackMs
+	}
+	return min(r.Retention.Ms/stream.MaxLateArrivals, maxSlackMs)
+}
+
+// AdvanceStart moves the log start to an offset that the cluster has decided, and reports whether that is higher. It
+// deletes the active segment only if retention has expired it, because Kafka Streams empties some logs twice a minute.
+func (l *Logs) AdvanceStart(rep *Replica, start record.Offset) bool {
+	if start <= rep.Start {
+		return false
+	}
+	if start == rep.Ends.Log && rep.Expired(rep.Retention, l.ExpiryTime(), start) == start {
+		l.rollActive(rep)
+	}
+	l.deleteBelow(rep, start)
+	l.storeStart(rep)
+	if l.Fetchers.Copies(rep.ID) {
+		l.Fetchers.Advance(rep.Position()) // the leader may wait for it
+	}
+	return true
+}
+
+// deleteLocally advances the start of the local log, and deletes all segments that have no record above it.
+func (l *Logs) deleteLocally(rep *Replica, start record.Offset) {
+	if start == rep.Ends.Log {
+		l.rollActive(rep)
+	}
+	l.deleteBelow(rep, start)
+}
+
+// rollActive begins an empty segment with a snapshot of the log's state, so that all records can be deleted. The name
+// of that file is then the only record of the log end offset.
+func (l *Logs) rollActive(rep *Replica) {
+	if segments := rep.Segments(); len(segments) > 0 && segments[len(segments)-1].Size > 0 {
 		rep.Rest(l.Now.Wall, rep.Roll.Index)
 		l.Roll(rep, rep.Ends.Log)
 	}
+}
+
+func (l *Logs) deleteBelow(rep *Replica, start record.Offset) {
 	gone := rep.Retain(start)
 	l.StartMoved(rep)
 	if gone {
 		l.Note(contract.NoteSegmentsDeleted, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
-			env.Number("logStart", rep.Start))
-		l.DeleteFiles(rep, rep.Start)
+			env.Number("logStart", rep.LogStart()), env.Number("localStart", start))
+		l.DeleteFiles(rep, start)
+	}
+}
+
+// storeStart writes the log start to the checkpoint file, which Apache Kafka and earlier releases read.
+func (l *Logs) storeStart(rep *Replica) {
+	if !rep.BeginsDurably(rep.Start) {
+		l.CheckpointLogStart(rep.ID, rep.Start)
+		l.WantLogStart(rep)
 	}
 }
 

@@ -2,8 +2,6 @@ package replica
 
 import (
 	"odradek/core/config"
-	"odradek/core/contract"
-	"odradek/core/env"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/core/tier"
@@ -130,10 +128,7 @@ func (l *Logs) FollowTierStart(rep *Replica) bool {
 // MoveStart deletes the local records below a committed offset, and stores the new start.
 func (l *Logs) MoveStart(rep *Replica, start record.Offset) {
 	l.deleteLocally(rep, start)
-	if !rep.BeginsDurably(start) {
-		l.CheckpointLogStart(rep.ID, start)
-		l.WantLogStart(rep)
-	}
+	l.storeStart(rep)
 }
 
 // DeleteStoredSegments deletes the local segments that have been uploaded and are either past local retention or
@@ -144,7 +139,7 @@ func (l *Logs) DeleteStoredSegments(rep *Replica, confirmed record.Offset) (unco
 		return 0
 	}
 	// A follower keeps its active segment when the log start passes it.
-	if s := rep.Segments(); len(s) > 1 && s[1].Base <= rep.Start || rep.Start == rep.Ends.Log && rep.Bytes() > 0 {
+	if rep.HasDeletedSegment() {
 		l.deleteLocally(rep, rep.Start)
 	}
 	// During a pause, the records below the pointer's log start wait for a claim, which may lower it.
@@ -184,21 +179,6 @@ func (l *Logs) DeleteStoredSegments(rep *Replica, confirmed record.Offset) (unco
 		l.QueueChanges(rep.ID) // the controller may have recorded the damage
 	}
 	return unconfirmed
-}
-
-// deleteLocally advances the start of the local log. If that deletes the active segment, it first rolls an empty one.
-func (l *Logs) deleteLocally(rep *Replica, start record.Offset) {
-	if segments := rep.Segments(); start == rep.Ends.Log && len(segments) > 0 && segments[len(segments)-1].Size > 0 {
-		rep.Rest(l.Now.Wall, rep.Roll.Index)
-		l.Roll(rep, start)
-	}
-	gone := rep.Retain(start)
-	l.StartMoved(rep)
-	if gone {
-		l.Note(contract.NoteSegmentsDeleted, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
-			env.Number("logStart", rep.LogStart()), env.Number("localStart", start))
-		l.DeleteFiles(rep, start)
-	}
 }
 
 // keepFrom returns the offset from which compaction must keep tombstones and markers, because the store or a replica

@@ -47,6 +47,14 @@ func (s *Segment) youngest() record.UnixMillis {
 
 func (s *Segment) dated() bool { return s.MaxTimestamp >= 0 || s.Touched > 0 }
 
+// HasDeletedSegment reports whether the first segment has records, but none at or above the log start.
+func (l *Log) HasDeletedSegment() bool {
+	if len(l.segments) > 1 {
+		return l.segments[1].Base <= l.Start
+	}
+	return len(l.segments) == 1 && l.segments[0].Size > 0 && l.Start == l.Log
+}
+
 // Rest begins an empty segment at the log end, so that the active one may go. The disk must be told to Roll.
 func (l *Log) Rest(now record.UnixMillis, index IndexLimits) { l.begin(l.Log, now, index) }
 

@@ -110,8 +110,11 @@ func (d *Drill) prepareRetention() func() string {
 	}
 	t, start := d.fillSegments(), oldRecords
 	if d.rng.IntN(2) == 0 {
-		d.alterTopic(t.name, "retention.ms", "86400000")
+		d.alterTopic(t.name, "retention.ms", "1")
 	} else {
+		if d.image().CommitsBounds() { // The age of the records counts from their arrival, so none expires.
+			d.alterTopic(t.name, "retention.ms", "86400000")
+		}
 		start -= 2 // the log keeps at least retention.bytes
 		d.alterTopic(t.name, "retention.bytes", "100")
 	}

@@ -118,6 +118,9 @@ func (l *Logs) Observe(s *Step) {
 		l.dirs = s.Event.Boot.Dirs
 	}
 	l.noteCompactions(s.Effects.Jobs)
+	for i := range s.Effects.Calls {
+		l.checkProposals(s, &s.Effects.Calls[i])
+	}
 	for i := range s.Effects.Disk {
 		op := &s.Effects.Disk[i]
 		if op.Kind == contract.DiskAppend {

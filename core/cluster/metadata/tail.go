@@ -65,6 +65,8 @@ type TailBatch struct {
 	Levels bool
 	// Pointers are the partitions whose tier pointers it changes.
 	Pointers []stream.ID
+	// Bounds are the partitions whose bounds of deletion it changes.
+	Bounds []stream.ID
 	// Tier says that it changes other state of the object store: tier.Store, tier.Backup, tombstones or restores.
 	Tier bool
 	// Mirrored are the topics whose mirror state it changes.
@@ -111,7 +113,7 @@ func (l *Log) decodeBatch(b *record.Batch, from record.Offset) (TailBatch, error
 // holds takes the image after the batch, and notes what the batch changes for those who act on it
 // when it is committed.
 func (t *TailBatch) holds(img *image.Image) {
-	t.img, t.Configs, t.Pointers, t.Mirrored = img, nil, nil, nil
+	t.img, t.Configs, t.Pointers, t.Bounds, t.Mirrored = img, nil, nil, nil, nil
 	var topics topicSet
 	for i := range t.Records {
 		switch r := t.Records[i].Record.(type) {
@@ -122,6 +124,10 @@ func (t *TailBatch) holds(img *image.Image) {
 			t.Levels = true
 		case *image.TierPointerRecord:
 			t.Pointers = append(t.Pointers, stream.ID{Topic: r.TopicID, Partition: r.PartitionID})
+		case *image.NoOpRecord:
+			for _, p := range r.Bounds {
+				t.Bounds = append(t.Bounds, p.ID)
+			}
 		case *image.MirrorTopicRecord:
 			t.Mirrored = append(t.Mirrored, r.TopicID)
 		case *image.ClearElrRecord:

@@ -351,25 +351,7 @@ func (p *Partition) advance(facts *Facts) {
 	p.check()
 }
 
-// Expires returns the log start that retention leaves, never beyond the high watermark (KAFKA-5634); ok is false if nothing goes. A follower's start is its leader's. rest says that no record is
-// left: a segment must begin at the log end first, so that the last one goes, too.
-func (p *Partition) Expires(now record.UnixMillis) (start record.Offset, rest, ok bool) {
-	return p.ExpiresBelow(p.hw, now)
-}
-
-// ExpiresBelow is like Expires, but keeps the records from limit on.
-func (p *Partition) ExpiresBelow(limit record.Offset, now record.UnixMillis) (start record.Offset, rest, ok bool) {
-	start = p.Start
-	if p.Leading() {
-		start = p.Expired(p.Retention, now, min(p.hw, limit))
-	}
-	segments := p.Segments()
-	rest = start == p.Ends.Log && len(segments) > 0 && segments[len(segments)-1].Size > 0
-	below := len(segments) > 1 && segments[1].Base <= start // a cut may have left one that is wholly deleted
-	return start, rest, rest || below || start != p.Start
-}
-
-// Retain moves the log start to what Expires returned. It reports whether segments went: the disk must Delete below the log start.
+// Retain moves the log start to a committed offset. It reports whether segments went: the disk must Delete below the log start.
 func (p *Partition) Retain(start record.Offset) (gone bool) {
 	gone = p.DeleteBelow(start)
 	p.check()

@@ -154,22 +154,21 @@ func TestDeletedToTheEnd(t *testing.T) {
 		end := add(p, 3)
 		p.OnWritten(p.Generation, end, &Facts{})
 		p.OnDurable(p.Generation, end, &Facts{})
-		if _, _, ok := p.Expires(0); ok {
+		if p.HasDeletedSegment() {
 			t.Fatal("something goes before anything is deleted")
 		}
 		if !leads {
 			p.Assign(Assignment{Leader: 2, LeaderEpoch: 4, Replicas: []record.NodeID{1, 2}, ISR: []record.NodeID{1, 2}}, 0, &Facts{})
 		}
 		p.DeleteBelow(end)
-		start, rest, ok := p.Expires(0)
-		if start != end || !rest || !ok {
-			t.Errorf("leads: %t; all below %d is deleted: from %d on, a new segment: %t, something goes: %t", leads, end, start, rest, ok)
+		if !p.HasDeletedSegment() {
+			t.Errorf("leads: %t; all below %d is deleted, but the segment stays", leads, end)
 		}
 		p.Rest(0, stream.IndexLimits{})
-		if gone := p.Retain(start); !gone || len(p.Segments()) != 1 {
+		if gone := p.Retain(end); !gone || len(p.Segments()) != 1 {
 			t.Errorf("leads: %t; %d segments are left", leads, len(p.Segments()))
 		}
-		if _, _, ok := p.Expires(0); ok {
+		if p.HasDeletedSegment() {
 			t.Errorf("leads: %t; the empty segment goes, again and again", leads)
 		}
 	}
@@ -178,9 +177,8 @@ func TestDeletedToTheEnd(t *testing.T) {
 // TestDeletedSegmentAfterACut: a log that was cut to its start goes without the segment before it.
 func TestDeletedSegmentAfterACut(t *testing.T) {
 	p := New(1, "t", stream.NewLog(stream.ID{}, 0, 9, 9, 9, []stream.Segment{{Base: 6, Size: 328}, {Base: 9}}, nil), 9, Settings{Retention: stream.Retention{Ms: -1, Bytes: -1}})
-	start, rest, ok := p.Expires(0)
-	if start != 9 || rest || !ok || !p.Retain(start) || len(p.Segments()) != 1 {
-		t.Errorf("from %d on, a new segment: %t, something goes: %t, and %d segments are left", start, rest, ok, len(p.Segments()))
+	if !p.HasDeletedSegment() || !p.Retain(9) || len(p.Segments()) != 1 {
+		t.Errorf("%d segments are left", len(p.Segments()))
 	}
 }
 

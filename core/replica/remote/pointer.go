@@ -135,7 +135,7 @@ func startingAt(rep *replica.Replica, pointer tier.Pointer, start record.Offset)
 
 // localStart returns the first local offset that no DeleteRecords is about to remove.
 func (h *Host) localStart(rep *replica.Replica) record.Offset {
-	return max(rep.Start, min(h.replica.LogStartCheckpoints[rep.ID], rep.Ends.Log))
+	return rep.RequestedStart()
 }
 
 // pointerForNextManifest returns the committed pointer with the log start offset that the next manifest should have.

@@ -197,6 +197,8 @@ func (a *Assigner) assignRole(rep *replica.Replica, p *image.Partition) {
 		Removes: p.AwaitsRemoval(), Survives: p.LeavesOnly(a.Self)}, a.NowMs(), &facts)
 	a.replica.ReviewVerification(rep)
 	a.remote.Assigned(rep)
+	startMoved := a.replica.FollowBounds(rep)
+	facts.Moved = facts.Moved || startMoved
 	if role != partition.Unchanged {
 		a.beginRole(rep)
 		a.leader.TryCompleteDeletes()
@@ -207,6 +209,9 @@ func (a *Assigner) assignRole(rep *replica.Replica, p *image.Partition) {
 	}
 	a.replica.MarkSessions(id)
 	a.leader.CompleteDelayed(rep, &facts)
+	if startMoved && rep.Leading() {
+		a.leader.LogStartMoved(id)
+	}
 	a.replica.RoleChanged(rep)
 	switch {
 	case !rep.Following() || mustRestart:

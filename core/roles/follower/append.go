@@ -228,21 +228,9 @@ func (f *Follower) copyBatch(rep *replica.Replica, b *record.Batch) error {
 // followStart moves the log start to where the leader's is, as far as this replica knows records to
 // be committed.
 func (f *Follower) followStart(rep *replica.Replica, start record.Offset) {
-	if f.keepsStart(rep, start) {
-		return
+	if !f.keepsStart(rep, start) {
+		f.replica.AdvanceStart(rep, min(start, rep.HighWatermark()))
 	}
-	if start = min(start, rep.HighWatermark()); start <= rep.Start {
-		return
-	}
-	before := rep.Start
-	if rep.DeleteBelow(start) {
-		f.replica.DeleteFiles(rep, start)
-	}
-	if !rep.BeginsDurably(start) { // deleted records must not come back when this replica leads
-		f.replica.StoreFollowerStart(rep, before, start)
-	}
-	f.replica.StartMoved(rep)
-	f.replica.Fetchers.Advance(rep.Position()) // the leader may wait for it
 }
 
 // truncateToDivergence truncates a log where it parts from the leader's, which begins at start.

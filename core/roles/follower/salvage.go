@@ -1,6 +1,8 @@
 package follower
 
 import (
+	"slices"
+
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/record"
@@ -79,4 +81,19 @@ func (f *Follower) continuesLog(rep *replica.Replica, b *record.Batch) bool {
 	}
 	age := int64(f.Now.Wall - written)
 	return age >= 0 && age < rep.Compaction.TombstonesMs
+}
+
+// lastWritten estimates when the leader appended the log's last record, or returns 0. It takes the earlier of two
+// times, because producers choose timestamps, and a copy of a file can have a new modification time.
+func lastWritten(rep *replica.Replica) record.UnixMillis {
+	for _, s := range slices.Backward(rep.Segments()) {
+		switch {
+		case s.Size == 0 || s.MaxTimestamp < 0:
+		case s.Touched > 0:
+			return min(s.MaxTimestamp, s.Touched)
+		default:
+			return s.MaxTimestamp
+		}
+	}
+	return 0
 }

@@ -1,8 +1,6 @@
 package follower
 
 import (
-	"slices"
-
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/record"
@@ -31,7 +29,7 @@ func (f *Follower) checksTombstones(rep *replica.Replica) bool {
 }
 
 // mayMissTombstones reports whether the leader may have removed a tombstone between the end of the log and the end of
-// the next batch. Such a tombstone was written after the log's last record, and then kept for delete.retention.ms.
+// the next batch.
 func (f *Follower) mayMissTombstones(rep *replica.Replica, next *record.Batch) bool {
 	compacted := next.BaseOffset > rep.Ends.Log || !next.Legacy && next.Count <= next.LastOffsetDelta
 	if !compacted || !f.checksTombstones(rep) {
@@ -40,23 +38,8 @@ func (f *Follower) mayMissTombstones(rep *replica.Replica, next *record.Batch) b
 	if f.state(rep.ID).protectedBy == (protectingLeader{true, rep.Assigned().Leader}) {
 		return false
 	}
-	age := int64(f.Now.Wall - lastWritten(rep))
-	return age < 0 || age >= rep.Compaction.TombstonesMs // a time in the future proves nothing
-}
-
-// lastWritten estimates when the leader appended the log's last record, or returns 0. It takes the earlier of two
-// times, because producers choose timestamps, and a copy of a file can have a new modification time.
-func lastWritten(rep *replica.Replica) record.UnixMillis {
-	for _, s := range slices.Backward(rep.Segments()) {
-		switch {
-		case s.Size == 0 || s.MaxTimestamp < 0:
-		case s.Touched > 0:
-			return min(s.MaxTimestamp, s.Touched)
-		default:
-			return s.MaxTimestamp
-		}
-	}
-	return 0
+	b, _ := f.Committed.Bounds(rep.ID)
+	return rep.Ends.Log < b.Tombstones
 }
 
 // recopyOutdated empties a log, so that it is fetched again. The log lacks committed records, so no clean election

@@ -4,13 +4,14 @@ import (
 	"testing"
 
 	"odradek/core/contract"
+	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/replica/partition"
 	"odradek/core/stream"
 )
 
-// returningReplica follows a compacted partition. Its last record is as old as delete.retention.ms.
+// returningReplica follows a compacted partition. The other replicas may have removed tombstones behind its end.
 type returningReplica struct {
 	*node
 	t   *testing.T
@@ -22,11 +23,20 @@ const leaderCommitted = 100
 func newReturningReplica(t *testing.T) *returningReplica {
 	c, rep, _ := copier(t)
 	r := &returningReplica{c, t, rep}
-	c.Now.Wall = 1001
-	rep.Compaction.On, rep.Compaction.TombstonesMs = true, 1000
+	rep.Compaction.On = true
+	r.allowRemovalBelow(leaderCommitted)
 	r.follow(2)
 	c.deliverRecord(t, rep, leaderCommitted)
 	return r
+}
+
+func (r *returningReplica) allowRemovalBelow(offset record.Offset) {
+	bounds := []image.PartitionBounds{{ID: r.rep.ID, Bounds: stream.Bounds{Tombstones: offset}}}
+	img, err := r.Committed.Replay([]image.Record{&image.NoOpRecord{Bounds: bounds}}, r.Committed.At())
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.Committed = img
 }
 
 func (r *returningReplica) follow(leader record.NodeID) {
@@ -60,7 +70,7 @@ func TestReplicaThatMayHaveMissedTombstonesIsCopiedAgain(t *testing.T) {
 		want   bool
 	}{
 		"long absence":                  {func(*returningReplica) {}, true},
-		"short absence":                 {func(r *returningReplica) { r.Now.Wall-- }, false},
+		"short absence":                 {func(r *returningReplica) { r.allowRemovalBelow(r.rep.Ends.Log) }, false},
 		"not compacted":                 {func(r *returningReplica) { r.rep.Compaction.On = false }, false},
 		"caught up with this leader":    {(*returningReplica).catchUp, false},
 		"caught up with another leader": {func(r *returningReplica) { r.catchUp(); r.follow(3) }, true},

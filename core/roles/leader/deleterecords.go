@@ -9,32 +9,20 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
-	"odradek/core/logdir/checkpoint"
 	"odradek/core/record"
-	"odradek/core/stream"
+	"odradek/core/replica"
 )
 
-// delayedDelete is one DeleteRecords under way. A start that its reply names is durable: the
-// request waits for the checkpoint of log starts of each directory it touches, and only then do
-// starts move, so that nobody ever saw one that a crash takes back. It is answered when the
-// replicas on living brokers have moved theirs, too: whoever leads next gives no deleted record
-// (Kafka's low watermark).
+// delayedDelete is a DeleteRecords request that waits until the controller has committed its log starts, and the
+// replicas on running brokers have applied them (Kafka's low watermark).
 type delayedDelete struct {
 	id       uint64
 	request  *contract.Request
 	response *kmsg.DeleteRecordsResponse
-	needs    []needed
-	moved    bool // the starts are
 	late     bool // the request's time is up
 }
 
-// needed is the version of a directory's checkpoint of log starts that has the new one.
-type needed struct {
-	dir     stream.DirID
-	version uint64
-}
-
-// OnDeleteRecords has checkpoints take the starts asked for, and answers when they hold them.
+// OnDeleteRecords proposes the requested log starts, and responds when they apply.
 func (l *Leader) OnDeleteRecords(r *contract.Request) {
 	req := r.Body.(*kmsg.DeleteRecordsRequest)
 	d := &delayedDelete{request: r, response: req.ResponseKind().(*kmsg.DeleteRecordsResponse)}
@@ -47,7 +35,7 @@ func (l *Leader) OnDeleteRecords(r *contract.Request) {
 			p := &req.Topics[i].Partitions[j]
 			out := kmsg.NewDeleteRecordsResponseTopicPartition()
 			out.Partition, out.LowWatermark = p.Partition, -1
-			start, code := l.newStart(d, topic.Topic, p.Partition, record.Offset(p.Offset), protected)
+			start, code := l.newStart(topic.Topic, p.Partition, record.Offset(p.Offset), protected)
 			if out.ErrorCode = int16(code); code == errcode.None {
 				out.LowWatermark = int64(start)
 			}
@@ -61,9 +49,9 @@ func (l *Leader) OnDeleteRecords(r *contract.Request) {
 	l.TryCompleteDeletes()
 }
 
-// newStart returns the log start that a partition will have, and notes what d needs for that.
+// newStart returns the log start that a partition will have, and proposes it.
 // An offset of −1 is the high watermark.
-func (l *Leader) newStart(d *delayedDelete, topic string, partition int32, offset record.Offset,
+func (l *Leader) newStart(topic string, partition int32, offset record.Offset,
 	protected bool) (record.Offset, errcode.Code) {
 	rep, code := l.replica.ReplicaFor(topic, record.UUID{}, partition)
 	switch {
@@ -86,35 +74,22 @@ func (l *Leader) newStart(d *delayedDelete, topic string, partition int32, offse
 	if offset < 0 || offset > rep.HighWatermark() {
 		return 0, errcode.OffsetOutOfRange
 	}
-	if rep.StartInTier { // the pointer makes it durable
-		l.remote.DeleteBelow(rep, offset)
-		return max(offset, rep.LogStart()), errcode.None
-	}
-	start := max(offset, rep.Start, l.replica.LogStartCheckpoints[rep.ID])
-	// Retention may have moved it there, and a crash takes that back.
-	if start > rep.Start || start > 0 && !rep.BeginsDurably(start) {
-		l.replica.CheckpointLogStart(rep.ID, start)
-		for _, file := range l.replica.WantLogStart(rep) {
-			if need := (needed{file.Dir, file.Version}); !slices.Contains(d.needs, need) {
-				d.needs = append(d.needs, need)
-			}
-		}
-	}
-	return start, errcode.None
+	l.requestStart(rep, offset)
+	return max(offset, rep.LogStart()), errcode.None
 }
 
-// TryCompleteDeletes goes on with what checkpoints hold by now: starts move, segments go, replies
-// leave.
+// requestStart proposes a log start, in the partition's tier pointer or in its bounds.
+func (l *Leader) requestStart(rep *replica.Replica, start record.Offset) {
+	if rep.StartInTier {
+		l.remote.DeleteBelow(rep, start)
+	} else {
+		l.replica.RequestStart(rep, start)
+	}
+}
+
+// TryCompleteDeletes responds to the requests that no longer wait.
 func (l *Leader) TryCompleteDeletes() {
-	l.delayedDeletes = slices.DeleteFunc(l.delayedDeletes, func(d *delayedDelete) bool {
-		for _, need := range d.needs {
-			if !l.logdir.Dirs[need.dir].Failed && !l.logdir.Files.IsStored(need.dir, checkpoint.LogStarts,
-				need.version) {
-				return false
-			}
-		}
-		return l.finishDeleting(d)
-	})
+	l.delayedDeletes = slices.DeleteFunc(l.delayedDeletes, l.finishDeleting)
 }
 
 // DeletingDue answers for those whose time is up.
@@ -125,25 +100,19 @@ func (l *Leader) DeletingDue(id uint64) {
 	l.TryCompleteDeletes()
 }
 
-// finishDeleting moves the starts, and replies when all replicas have; false if it waits.
+// finishDeleting replies when all replicas have moved their starts; false if it waits.
 func (l *Leader) finishDeleting(d *delayedDelete) bool {
 	waits := false
 	for i := range d.response.Topics {
 		t := &d.response.Topics[i]
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
-			if p.ErrorCode != 0 {
-				continue
-			}
-			if !d.moved {
-				l.moveStart(t.Topic, p)
-			}
 			if p.ErrorCode == 0 {
 				waits = l.startWaits(d, t.Topic, p) || waits
 			}
 		}
 	}
-	if d.moved = true; waits {
+	if waits {
 		return false
 	}
 	l.Timers.Cancel(env.Key(env.TimerDelete, d.id))
@@ -169,43 +138,15 @@ func (l *Leader) startWaits(d *delayedDelete, topic string, p *kmsg.DeleteRecord
 			return ok && !b.Fenced && (!rep.StartInTier || slices.Contains(rep.Assigned().ISR, id))
 		})
 		if low = min(low, rep.LogStart()); low >= record.Offset(p.LowWatermark) {
-			if rep.StartInTier { // the same pointer may have applied retention
-				p.LowWatermark = int64(low)
-			}
+			p.LowWatermark = int64(low) // the same commit may have applied retention
 			return false
 		}
 		if !d.late {
+			l.requestStart(rep, min(record.Offset(p.LowWatermark), rep.HighWatermark())) // again in a new leader epoch
 			return true
 		}
 		code = errcode.RequestTimedOut
 	}
 	p.ErrorCode, p.LowWatermark = int16(code), -1
 	return false
-}
-
-func (l *Leader) moveStart(topic string, p *kmsg.DeleteRecordsResponseTopicPartition) {
-	rep, code := l.replica.ReplicaFor(topic, record.UUID{}, p.Partition)
-	start := record.Offset(p.LowWatermark)
-	switch {
-	case code != errcode.None:
-	case rep.Failed() != errcode.None:
-		code = rep.Failed()
-	case rep.StartInTier:
-		l.remote.DeleteBelow(rep, start)
-		return
-	case start > rep.Start && l.replica.LogStartCheckpoints[rep.ID] < start:
-		code = errcode.UnknownTopicOrPartition // what the checkpoint holds is another topic's, of the same name
-	}
-	if code != errcode.None {
-		p.ErrorCode, p.LowWatermark = int16(code), -1
-		return
-	}
-	if start > rep.Start && rep.DeleteBelow(start) {
-		l.replica.DeleteFiles(rep, start)
-	}
-	l.replica.StartMoved(rep)
-	for _, w := range l.replica.Followers.All(rep.ID, nil) { // its followers are to hear of it now
-		l.wake(w)
-	}
-	p.LowWatermark = int64(rep.Start)
 }

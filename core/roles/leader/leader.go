@@ -37,6 +37,7 @@ type Leader struct {
 
 	firstBatches   firstBatches
 	alterPartition altering
+	bounds         boundsRequests
 	newLeaderUntil map[record.NodeID]contract.Instant // until when each follower's fetches use a short wait
 	facts          partition.Facts                    // scratch space for onWritten and onDurable
 

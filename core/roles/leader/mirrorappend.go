@@ -159,15 +159,8 @@ func (l *Leader) appendGaps(rep *replica.Replica, next record.Offset, budget *in
 
 // followSourceStart deletes the committed records that the source has deleted.
 func (l *Leader) followSourceStart(rep *replica.Replica, start record.Offset) {
-	switch start = min(start, rep.ReadEnd()); {
-	case start <= rep.LogStart() || rep.Held || l.DeletionsPaused():
-	case rep.StartInTier:
-		l.remote.DeleteBelow(rep, start)
-	default:
-		l.replica.MoveStart(rep, start)
-		for _, w := range l.replica.Followers.All(rep.ID, nil) {
-			l.wake(w)
-		}
+	if start = min(start, rep.ReadEnd()); start > rep.LogStart() && !rep.Held && !l.DeletionsPaused() {
+		l.requestStart(rep, start)
 	}
 }
 

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/image"
@@ -43,22 +41,15 @@ func (l *Leader) describeMirrored(t *image.Topic, state *mirror.Topic) mirror.To
 	for i, p := range t.Partitions {
 		d.Epochs = append(d.Epochs, p.LeaderEpoch)
 		rep := l.replica.Replicas[stream.ID{Topic: t.ID, Partition: int32(i)}]
-		if rep != nil && rep.Leading() && rep.Assigned().LeaderEpoch == p.LeaderEpoch &&
-			(!state.Held || !l.isDeletingRecords(t.Name)) {
+		if rep == nil || !rep.Leading() || rep.Assigned().LeaderEpoch != p.LeaderEpoch {
+			continue
+		}
+		// A rejoin must not compare the logs during a deletion, which could remove records that the mirror has copied.
+		if !state.Held || rep.RequestedStart() == rep.Start {
 			d.Logs = append(d.Logs, l.describeLog(rep, state))
 		}
 	}
 	return d
-}
-
-// isDeletingRecords reports whether an accepted DeleteRecords request has yet to move a log start offset of a topic. A
-// rejoin must not compare the topic's logs before that, or the request could delete records that the mirror has copied.
-func (l *Leader) isDeletingRecords(topic string) bool {
-	return slices.ContainsFunc(l.delayedDeletes, func(d *delayedDelete) bool {
-		return !d.moved && slices.ContainsFunc(d.response.Topics, func(t kmsg.DeleteRecordsResponseTopic) bool {
-			return t.Topic == topic
-		})
-	})
 }
 
 func (l *Leader) describeLog(rep *replica.Replica, state *mirror.Topic) mirror.Log {

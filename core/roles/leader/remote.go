@@ -65,15 +65,6 @@ func (l *Leader) RemoteReadable(id stream.ID) {
 	}
 }
 
-// TierStartMoved is called when a pointer has moved the log start offset of a partition that this broker leads.
-func (l *Leader) TierStartMoved(id stream.ID) {
-	for _, w := range l.replica.Followers.All(id, nil) {
-		l.wake(w)
-	}
-	l.RemoteReadable(id)
-	l.TryCompleteDeletes()
-}
-
 // extentExists reports whether the file of an Extent still exists.
 func (l *Leader) extentExists(rep *replica.Replica, x stream.Extent) bool {
 	if x.Cached() {

@@ -22,9 +22,8 @@ func (h *Host) prune(s *Shard, below record.Offset) {
 	}
 }
 
-// deleteObsolete deletes the prefix once the records that supersede it are committed and durable. It reports whether
-// the prefix is deleted. As with retention, part of the prefix can reappear after a crash, which does not change the
-// replayed state.
+// deleteObsolete requests the deletion of the prefix once the records that supersede it are committed and durable, and
+// reports whether they are.
 func (h *Host) deleteObsolete(s *Shard) bool {
 	rep, o := s.Rep, s.obsolete
 	switch {
@@ -36,13 +35,6 @@ func (h *Host) deleteObsolete(s *Shard) bool {
 	case rep.HighWatermark() < o.replacedAt:
 		return false
 	}
-	if rep.Retain(o.below) {
-		h.replica.DeleteFiles(rep, o.below)
-	}
-	if !rep.BeginsDurably(o.below) { // otherwise recovery would have to rebuild the leader epochs from the log
-		h.replica.CheckpointLogStart(rep.ID, o.below)
-		h.replica.WantLogStart(rep)
-	}
-	h.replica.StartMoved(rep)
+	h.replica.RequestStart(rep, o.below)
 	return true
 }

@@ -44,7 +44,7 @@ func (c *fillableCluster) startAll() {
 	c.awaitReady(c.ids()...)
 }
 
-func (c *fillableCluster) must(what string, err error) {
+func (c *cluster) must(what string, err error) {
 	c.t.Helper()
 	if err != nil {
 		c.t.Fatalf("%s: %v", what, err)
@@ -70,7 +70,7 @@ func (c *fillableCluster) awaitFull(id int) {
 }
 
 // awaitLeader waits until all brokers see this leader for partition 0.
-func (c *fillableCluster) awaitLeader(topic string, leader int32) {
+func (c *cluster) awaitLeader(topic string, leader int32) {
 	c.t.Helper()
 	for _, id := range c.brokers {
 		eventually(c.t, fmt.Sprintf("broker %d sees %d as the leader of %s", id, leader, topic), func() bool {

@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/stream"
 )
 
 // imageText tells an image in bytes by asking it for everything that clients and brokers ask it
@@ -39,8 +40,9 @@ func (h *Hasher) Sum(img *image.Image) uint64 {
 	for t := range img.Topics() {
 		b.string(t.Name)
 		b.ids(t.ID)
-		for _, p := range t.Partitions {
+		for i, p := range t.Partitions {
 			b.partition(p)
+			b.bounds(img.Bounds(stream.ID{Topic: t.ID, Partition: int32(i)}))
 		}
 	}
 	for _, kind := range []image.ResourceType{image.ResourceTopic, image.ResourceBroker, image.ResourceGroup,
@@ -145,6 +147,18 @@ func (b *imageText) partition(p *image.Partition) {
 	b.number(int64(p.LeaderEpoch))
 	b.number(int64(p.PartitionEpoch))
 	b.number(int64(p.RecoveryState))
+}
+
+func (b *imageText) bounds(x stream.Bounds, found bool) {
+	b.bool(found)
+	for _, offset := range []record.Offset{record.Offset(x.Epoch), x.Start, x.Tombstones, x.Surveyed} {
+		b.number(int64(offset))
+	}
+	for _, a := range x.Late {
+		b.number(int64(a.From))
+		b.number(int64(a.To))
+		b.number(int64(a.At))
+	}
 }
 
 // tier adds the state of tiered storage and backup, if the cluster uses an object store.

@@ -169,6 +169,9 @@ func (c *Checker) checkFenced(l *Log, before *image.Image, name tier.Name) {
 
 // checkReplica checks a replica whose state has changed.
 func (c *Checker) checkReplica(l *Log, r Replica, now record.UnixMillis) {
+	if b, _ := c.Image.Bounds(l.ID); b.Start > l.Start { // a follower can apply it before the leader
+		c.checkLogStart(l, b.Start, now)
+	}
 	if r.Leading {
 		c.checkLogStart(l, r.LogStart, now)
 	}
