@@ -35,8 +35,7 @@ func commitBounds(img *image.Image, from record.NodeID, proposals []image.Partit
 	return []image.Record{&image.NoOpRecord{Bounds: accepted}}
 }
 
-// advancesBounds reports whether a proposal is from the current leader, and is neither a retry nor overtaken. Only the
-// first proposal of a leader epoch may lower an offset, because the log of an unclean leader can end below it.
+// advancesBounds reports whether a proposal is from the current leader, and is neither a retry nor overtaken.
 func advancesBounds(img *image.Image, from record.NodeID, p *image.PartitionBounds) bool {
 	t, exists := img.TopicByID(p.ID.Topic)
 	if !exists || p.ID.Partition < 0 || int(p.ID.Partition) >= len(t.Partitions) {
@@ -49,5 +48,5 @@ func advancesBounds(img *image.Image, from record.NodeID, p *image.PartitionBoun
 		return false
 	}
 	old, _ := img.Bounds(p.ID)
-	return old.Epoch < p.Epoch || p.Reaches(old) && !old.Includes(p.Bounds)
+	return p.Reaches(old) && !old.Includes(p.Bounds)
 }

@@ -26,7 +26,8 @@ const (
 
 // PartitionBounds replaces the bounds of one partition.
 type PartitionBounds struct {
-	ID stream.ID
+	ID    stream.ID
+	Epoch record.Epoch // the leader epoch of the proposal; 0 in a snapshot
 	stream.Bounds
 }
 
@@ -111,7 +112,8 @@ func (d *Draft) removeBounds(t *Topic) {
 func (img *Image) boundsRecords(yield func(Record) bool) bool {
 	r := &NoOpRecord{}
 	for k, b := range entriesOf(&img.bounds.partitions) {
-		r.Bounds = append(r.Bounds, PartitionBounds{stream.ID{Topic: record.UUID(k.topic), Partition: k.partition}, b})
+		id := stream.ID{Topic: record.UUID(k.topic), Partition: k.partition}
+		r.Bounds = append(r.Bounds, PartitionBounds{ID: id, Bounds: b})
 		if len(r.Bounds) == MaxBoundsPerRecord {
 			if !yield(r) {
 				return false

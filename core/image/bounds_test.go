@@ -19,9 +19,9 @@ func TestBoundsSurviveASnapshot(t *testing.T) {
 			if topic, ok := batch[0].(*TopicRecord); ok {
 				topic.Bounded = rapid.Bool().Draw(t, "bounded")
 			} else if id := (stream.ID{Topic: world{img}.topicID(t)}); img.MayHaveBounds(id) {
-				b := stream.Bounds{Epoch: 1, Start: offset.Draw(t, "start"), Tombstones: offset.Draw(t, "tombstones"),
+				b := stream.Bounds{Start: offset.Draw(t, "start"), Tombstones: offset.Draw(t, "tombstones"),
 					Surveyed: 9, Late: []stream.Arrival{{From: offset.Draw(t, "from"), To: 9, At: 7}}}
-				batch = append([]Record{&NoOpRecord{Bounds: []PartitionBounds{{id, b}}}}, batch...)
+				batch = append([]Record{&NoOpRecord{Bounds: []PartitionBounds{{id, 1, b}}}}, batch...)
 			}
 			if next, err := img.Replay(batch, At{}); err == nil {
 				img = next

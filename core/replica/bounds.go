@@ -26,6 +26,13 @@ func (l *Logs) withMissingStart(id stream.ID, o *contract.Opened) *contract.Open
 	return &whole
 }
 
+// EndsBelowStart returns the committed log start, and reports whether a replica's log ends below it. Such a replica
+// must not lead before its log restarts there, or it would reuse the offsets of deleted records.
+func (l *Logs) EndsBelowStart(rep *Replica) (start record.Offset, below bool) {
+	b, _ := l.Committed.Bounds(rep.ID)
+	return b.Start, rep.Ends.Log < b.Start && rep.isOnline()
+}
+
 // FollowBounds is called when a replica has applied its committed role. It deletes the records below the committed log
 // start, and reports whether there were any. A leader proposes its own log start if none is committed.
 func (l *Logs) FollowBounds(rep *Replica) (moved bool) {
@@ -33,16 +40,15 @@ func (l *Logs) FollowBounds(rep *Replica) (moved bool) {
 		return false
 	}
 	b, _ := l.Committed.Bounds(rep.ID)
-	start := rep.Clamp(b).Start
 	if rep.Leading() {
-		rep.KnowCommitted(start)
+		rep.KnowCommitted(b.Start)
 		if !l.KeepsLogStarts() { // the followers may have the only copy of earlier records
 			l.propose(rep, l.nextBounds(rep))
 		}
 	} else if len(rep.Lost) > 0 { // its repair comes first
 		return false
 	}
-	return l.AdvanceStart(rep, min(start, rep.HighWatermark()))
+	return l.AdvanceStart(rep, min(b.Start, rep.HighWatermark()))
 }
 
 // BoundsCommitted queues the replicas whose log start a metadata batch has advanced.
@@ -81,15 +87,13 @@ func (l *Logs) nextBounds(rep *Replica) stream.Bounds {
 	b, found := l.Committed.Bounds(rep.ID)
 	switch {
 	case rep.proposes():
-		b = *rep.proposal
+		b = rep.proposal.Bounds
 	case !found: // The timestamps of the existing records decide, so that an upgrade prolongs nothing.
 		b.Tombstones, b.Surveyed = rep.Cleaned, rep.Ends.Log
 	case b.Start == record.NoOffset:
 		b.Tombstones = rep.Cleaned
-	default:
-		b = rep.Clamp(b)
 	}
-	b.Epoch, b.Start = rep.Assigned().LeaderEpoch, max(b.Start, rep.Start)
+	b.Start = max(b.Start, rep.Start)
 	return b
 }
 
@@ -106,7 +110,8 @@ func (l *Logs) propose(rep *Replica, b stream.Bounds) {
 	if !l.needsCommit(rep, b) {
 		return
 	}
-	if rep.proposal = &b; !rep.isQueued {
+	rep.proposal = &image.PartitionBounds{ID: rep.ID, Epoch: rep.Assigned().LeaderEpoch, Bounds: b}
+	if !rep.isQueued {
 		rep.isQueued, l.proposing = true, append(l.proposing, rep.ID)
 	}
 }
@@ -116,7 +121,7 @@ func (l *Logs) needsCommit(rep *Replica, b stream.Bounds) bool {
 	case !l.Committed.MayHaveBounds(rep.ID):
 		return false
 	case committed.Start != record.NoOffset:
-		return !rep.Clamp(committed).Includes(b)
+		return !committed.Includes(b)
 	}
 	return b.Start > rep.Start || l.Committed.CommitsBounds()
 }
@@ -125,7 +130,7 @@ func (l *Logs) needsCommit(rep *Replica, b stream.Bounds) bool {
 func (l *Logs) ProposeAgain(ids ...stream.ID) {
 	for _, id := range ids {
 		if rep := l.Replicas[id]; rep != nil && rep.proposes() {
-			b := *rep.proposal
+			b := rep.proposal.Bounds
 			rep.proposal = nil
 			l.propose(rep, b)
 		}
@@ -144,8 +149,9 @@ func (l *Logs) TakeProposals(n int) (list []image.PartitionBounds) {
 		if rep == nil || !rep.isQueued {
 			continue
 		}
-		if rep.isQueued = false; rep.proposes() && rep.isOnline() {
-			list = append(list, image.PartitionBounds{ID: id, Bounds: *rep.proposal})
+		rep.isQueued = false
+		if rep.proposes() && rep.isOnline() {
+			list = append(list, *rep.proposal)
 		}
 	}
 	l.proposing = l.proposing[n:]

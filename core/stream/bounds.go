@@ -11,11 +11,8 @@ import (
 const MaxLateArrivals = 16
 
 // Bounds is what the replicas of a partition may delete. The leader proposes it, and the controller commits it (design
-// record 143). A value is immutable.
+// record 143). A value is immutable, and its offsets never decrease.
 type Bounds struct {
-	// Epoch is the leader epoch of the proposal. The offsets never cover records of later epochs, which can reuse them
-	// after an unclean election.
-	Epoch      record.Epoch
 	Start      record.Offset // the log start offset; NoOffset if the replicas' own files decide
 	Tombstones record.Offset // compaction may remove tombstones and markers below this offset
 	Surveyed   record.Offset // Late is complete below this offset
@@ -36,19 +33,6 @@ func (b Bounds) Reaches(other Bounds) bool {
 // Includes reports whether a proposal would add nothing to b.
 func (b Bounds) Includes(proposal Bounds) bool {
 	return b.Reaches(proposal) && slices.Equal(b.Late, proposal.Late)
-}
-
-// Clamp limits bounds to the records of this log that they cover.
-func (l *Log) Clamp(b Bounds) Bounds {
-	end := l.Log
-	if l.Epochs.Latest() > b.Epoch {
-		_, end = l.Epochs.EndOffset(b.Epoch, l.Log)
-	}
-	b.Start, b.Tombstones, b.Surveyed = min(b.Start, end), min(b.Tombstones, end), min(b.Surveyed, end)
-	if i := slices.IndexFunc(b.Late, func(a Arrival) bool { return a.From >= end }); i >= 0 {
-		b.Late = b.Late[:i]
-	}
-	return b
 }
 
 // Survey returns bounds that list the late arrivals up to the log end. A segment is late if it was last written more

@@ -8,14 +8,14 @@ import (
 	"odradek/core/record"
 )
 
-func appendRecord(l *Log, epoch record.Epoch, timestamp, now record.UnixMillis) {
-	l.Append(&record.Batch{Size: 100, MaxTimestamp: timestamp}, epoch, RollLimits{Bytes: 100}, now)
+func appendRecord(l *Log, timestamp, now record.UnixMillis) {
+	l.Append(&record.Batch{Size: 100, MaxTimestamp: timestamp}, 0, RollLimits{Bytes: 100}, now)
 }
 
 // A record expires once both its timestamp and its arrival are older than the retention, and not much later. That also
 // holds if the log is copied, which renews the times of its files.
 func TestRecordsExpireAfterTheirArrival(t *testing.T) {
-	const retentionMs, slackMs, checkMs, epoch = 1600, 100, 20, 0
+	const retentionMs, slackMs, checkMs = 1600, 100, 20
 	rapid.Check(t, func(t *rapid.T) {
 		l, b := NewLog(ID{}, 0, 0, 0, 0, nil, nil), Bounds{}
 		var arrivals []record.UnixMillis
@@ -24,7 +24,7 @@ func TestRecordsExpireAfterTheirArrival(t *testing.T) {
 		for step := range 400 {
 			now := record.UnixMillis(1e7 + step*checkMs)
 			if delay := delays[step%len(delays)]; delay >= 0 {
-				appendRecord(&l, epoch, now-delay, now)
+				appendRecord(&l, now-delay, now)
 				arrivals = append(arrivals, now)
 			}
 			b = l.Survey(b, slackMs, now)
@@ -50,7 +50,7 @@ func TestRecordsExpireAfterTheirArrival(t *testing.T) {
 func TestSizeLimitAppliesToLateRecords(t *testing.T) {
 	l := NewLog(ID{}, 0, 0, 0, 0, nil, nil)
 	for range 5 {
-		appendRecord(&l, 0, 1, 9000)
+		appendRecord(&l, 1, 9000)
 	}
 	b := l.Survey(Bounds{}, 10, 9000)
 	if start := l.ExpiredSinceArrival(Retention{Ms: 1000, Bytes: 200}, b.Late, 9000, l.Log); start != 3 {
@@ -60,22 +60,8 @@ func TestSizeLimitAppliesToLateRecords(t *testing.T) {
 
 func TestArrivalFromAWrongClockIsCorrected(t *testing.T) {
 	l := NewLog(ID{}, 0, 0, 0, 0, nil, nil)
-	appendRecord(&l, 0, 1, 1e9)
+	appendRecord(&l, 1, 1e9)
 	if b := l.Survey(l.Survey(Bounds{}, 10, 1e9), 10, 5000); len(b.Late) != 1 || b.Late[0].At != 5000 {
 		t.Errorf("the arrivals are %v, want one at the corrected time", b.Late)
-	}
-}
-
-// An unclean leader reuses offsets that its predecessor had deleted.
-func TestBoundsCoverNoRecordsOfLaterEpochs(t *testing.T) {
-	l := NewLog(ID{}, 0, 0, 0, 0, nil, nil)
-	for _, epoch := range []record.Epoch{1, 1, 2, 2} {
-		appendRecord(&l, epoch, 1, 1)
-	}
-	for epoch, end := range map[record.Epoch]record.Offset{0: 0, 1: 2, 2: 4, 3: 4} {
-		b := l.Clamp(Bounds{Epoch: epoch, Start: 9, Tombstones: 9, Surveyed: 9, Late: []Arrival{{From: 4, To: 9}}})
-		if !b.Includes(Bounds{Start: end, Tombstones: end, Surveyed: end}) || b.Start != end {
-			t.Errorf("the bounds of epoch %d are %+v, want them to end at %d", epoch, b, end)
-		}
 	}
 }

@@ -178,7 +178,7 @@ func (a *Assigner) applyChange(id stream.ID) {
 }
 
 // assignRole makes a replica a leader or a follower. The replica neither leads nor fetches while it must first restart
-// from the object store, or while it must first apply a truncation that it missed.
+// from the object store or at the log start, or while it must first apply a truncation that it missed.
 func (a *Assigner) assignRole(rep *replica.Replica, p *image.Partition) {
 	id, leader := rep.ID, p.Leader
 	_, mustTruncate := a.replica.MissedTruncation(rep)
@@ -186,7 +186,9 @@ func (a *Assigner) assignRole(rep *replica.Replica, p *image.Partition) {
 		leader = record.NoNode
 	}
 	mustRestart := a.remote.MustRestart(rep, leader)
-	if mustRestart && leader == a.Self {
+	start, endsBelowStart := a.replica.EndsBelowStart(rep)
+	mustSkip := endsBelowStart && leader == a.Self
+	if mustSkip || mustRestart && leader == a.Self {
 		leader = record.NoNode
 	}
 	a.replica.RecordRole(rep, leader, p.LeaderEpoch, len(p.Replicas))
@@ -225,6 +227,8 @@ func (a *Assigner) assignRole(rep *replica.Replica, p *image.Partition) {
 	}
 	if a.follower.Repair(rep, p); mustTruncate && leader == record.NoNode {
 		a.follower.TruncateDiverged(rep)
+	} else if mustSkip {
+		a.follower.RestartAt(rep, start)
 	}
 }
 

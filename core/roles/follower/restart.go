@@ -2,6 +2,7 @@ package follower
 
 import (
 	"odradek/core/errcode"
+	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/replica/remote"
 )
@@ -19,6 +20,14 @@ func (f *Follower) Restart(r remote.Restart) {
 	f.cancelRepair(rep.ID)
 	f.state(rep.ID).unrepairableReason = ""
 	f.truncate(rep, truncation{all: true, base: r.Base, state: r.State, rescued: r.Rescue})
+}
+
+// RestartAt discards a log that has only deleted records, and starts a new one at the log start offset. The replica
+// must be neither leading nor fetching, and is assigned its role afterwards.
+func (f *Follower) RestartAt(rep *replica.Replica, start record.Offset) {
+	f.cancelRepair(rep.ID)
+	f.ReapplyAfterTruncation(rep.ID)
+	f.truncate(rep, truncation{all: true, base: start})
 }
 
 // adjustTieredTruncation adjusts a truncation that empties a tiered log. A log that begins within the uploaded offsets

@@ -151,7 +151,7 @@ func (b *imageText) partition(p *image.Partition) {
 
 func (b *imageText) bounds(x stream.Bounds, found bool) {
 	b.bool(found)
-	for _, offset := range []record.Offset{record.Offset(x.Epoch), x.Start, x.Tombstones, x.Surveyed} {
+	for _, offset := range []record.Offset{x.Start, x.Tombstones, x.Surveyed} {
 		b.number(int64(offset))
 	}
 	for _, a := range x.Late {
