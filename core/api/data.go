@@ -87,6 +87,7 @@ type FetchRequest struct {
 	Cluster      string // id of the cluster that a replica believes to be in; "": not said
 	Position     []byte // of a replica of the metadata log: an encoded evidence.Position; nil: not said
 	ByID         bool   // topics are named by id (version 13 on)
+	Repairs      bool   // it has TagRepair
 	Partitions   []FetchPartition
 	Forgotten    []FetchForgotten // of an incremental fetch: partitions that leave its session
 }

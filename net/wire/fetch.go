@@ -56,10 +56,10 @@ func decodeFetch(c *cursor, call *fetchCall, version int16, names *names) {
 	if version >= 11 {
 		req.Rack = string(c.text("rack"))
 	}
-	call.sender = record.NoNode
+	call.sender, req.Repairs = record.NoNode, false
 	c.tags(func(tag uint32, data []byte) {
 		if tag == api.TagRepair && len(data) == 4 {
-			call.sender = record.NodeID(binary.BigEndian.Uint32(data))
+			call.sender, req.Repairs = record.NodeID(binary.BigEndian.Uint32(data)), true
 		}
 		if tag == 0 && version >= 12 {
 			cluster := cursor{b: data, flex: true}

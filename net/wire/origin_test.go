@@ -89,6 +89,8 @@ func TestRepairNeedsOnlyClusterAction(t *testing.T) {
 		req.Version, req.Topics[0].Topic = 12, "t"
 		if v, err := c.Frame(env, frameOf(1, req)); err != nil || len(v.Request.Fetch.Partitions) != want {
 			t.Errorf("repair by %d: %v, want %d authorized partitions", sender, err, want)
+		} else if !v.Request.Fetch.Repairs {
+			t.Errorf("the core cannot tell the repair by %d from a consumer", sender)
 		}
 	}
 }

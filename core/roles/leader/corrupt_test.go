@@ -3,6 +3,7 @@ package leader
 import (
 	"testing"
 
+	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/record"
@@ -60,5 +61,21 @@ func TestOnlyFollowersFetchAnUndecidedTransaction(t *testing.T) {
 	n.fetch(rep, 2, "", 0)
 	if jobs := n.Effects.Jobs; len(jobs) != 1 || jobs[0].Locate[0].Limit != 1 {
 		t.Errorf("the fetch of a follower starts the jobs %+v, want a read up to offset 1", jobs)
+	}
+}
+
+// The replica that repairs itself may have the only copy of the marker.
+func TestRepairFetchesAnUndecidedTransaction(t *testing.T) {
+	for isolation, want := range map[api.Isolation]errcode.Code{api.ReadUncommitted: errcode.None,
+		api.ReadCommitted: errcode.CorruptMessage} {
+		n, rep := newNode(t)
+		n.assign(rep, n.Self, n.Self)
+		rep.Lost = []contract.OffsetRange{{From: 0, To: 1, LostMarker: 1}, {From: 1, To: 2}}
+		req := &api.FetchRequest{ReplicaID: record.NoNode, Repairs: true, Isolation: isolation}
+		p := &api.FetchPartition{Topic: rep.Topic, Partition: rep.ID.Partition, CurrentEpoch: record.NoEpoch,
+			LastFetchedEpoch: record.NoEpoch}
+		if _, got := n.leader.fetchable(req, p); got != want {
+			t.Errorf("with isolation level %d, the repair gets %v, want %v", isolation, got, want)
+		}
 	}
 }

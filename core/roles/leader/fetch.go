@@ -165,7 +165,7 @@ func (l *Leader) fetchable(req *api.FetchRequest, p *api.FetchPartition) (*repli
 // intactEnd limits the offsets from from to end to those that no corruption keeps from the sender of a fetch.
 func intactEnd(req *api.FetchRequest, rep *replica.Replica, from, end record.Offset) record.Offset {
 	switch {
-	case req.ReplicaID >= 0:
+	case req.ReplicaID >= 0, req.Repairs && req.Isolation != api.ReadCommitted:
 		return rep.CopyableEnd(from, end)
 	case rep.IsLost(from):
 		return from
