@@ -65,6 +65,8 @@ func writes(id record.NodeID, kibPerSecond int32) func(reports) {
 	return func(r reports) { r[id].Disks[0].KiBPerSecond = kibPerSecond }
 }
 
+func catchesUp(r reports) { r[2].Disks[0].CatchesUp = true }
+
 func threeBrokers(t *testing.T, minISR string, replicas ...int32) *world {
 	w := newWorld(t, true)
 	w.up(1, 2, 3)
@@ -87,6 +89,8 @@ func TestOnlyAnOutlierIsDemoted(t *testing.T) {
 		"all disks hang":      {faults{disk(1, stalled()), disk(2, stalled()), disk(3, stalled())}, 0},
 		"a busy disk":         {faults{disk(2, lasting(700)), writes(2, 9000), writes(3, 2000)}, 0},
 		"an equally busy one": {faults{disk(2, lasting(700)), writes(2, 9000), writes(3, 8000)}, 2},
+		"catching up":         {faults{disk(2, lasting(700)), catchesUp}, 0},
+		"hung in a catch-up":  {faults{disk(2, stalled()), catchesUp}, 2},
 		"an idle disk":        {faults{disk(2, stalled()), disk(3, demotion.Waits{SuccessMs: 5000})}, 0},
 		"no CPU time":         {faults{disk(2, stalled()), func(r reports) { r[2].LateMs = 400 }}, 0},
 		"an earlier release":  {faults{disk(2, stalled()), func(r reports) { r[3] = nil }}, 0},

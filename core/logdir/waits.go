@@ -24,6 +24,11 @@ func QuorumState() stream.ID { return stream.ID{Partition: math.MinInt32} }
 // AddLoad counts bytes that a directory must write.
 func (l *Dirs) AddLoad(dir stream.DirID, bytes int64) { l.Dirs[dir].meter.Load(l.NowMs(), bytes) }
 
+// AddCatchUp counts bytes that a directory must write for a replica that is catching up, or is being repaired.
+func (l *Dirs) AddCatchUp(dir stream.DirID, bytes int64) {
+	l.Dirs[dir].meter.LoadCatchUp(l.NowMs(), bytes)
+}
+
 // BeginWait starts to measure a disk operation for which clients or other nodes wait.
 func (l *Dirs) BeginWait(dir stream.DirID, log stream.ID, end record.Offset, until demotion.Completion) {
 	l.Dirs[dir].meter.Begin(l.NowMs(), log, end, until)

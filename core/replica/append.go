@@ -50,7 +50,9 @@ func (l *Logs) measureAppend(rep *Replica, op *contract.DiskOp) {
 	if op.Sync && rep.Syncs() {
 		until = demotion.Synced
 	}
-	if !op.CatchesUp {
+	if op.CatchesUp {
+		l.logdir.AddCatchUp(rep.Dir, int64(op.Batch.Size))
+	} else {
 		l.logdir.BeginWait(rep.Dir, rep.ID, rep.Ends.Log, until)
 	}
 }

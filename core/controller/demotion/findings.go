@@ -109,13 +109,13 @@ func (s *survey) standsOut(f *finding, kind *devices, id record.NodeID) bool {
 	return compared
 }
 
-// isBusy reports whether a disk is slow while it writes far more than those of the other brokers. Such a load does not
-// follow the leaderships, so a demotion would not reveal it.
+// isBusy reports whether a disk is slow while its broker catches up, or while it writes far more than those of the
+// other brokers. Such a load does not follow the leaderships, so a demotion would not reveal it.
 func (s *survey) isBusy(f *finding) bool {
 	writesAsMuch := func(other measurement) bool {
 		return other.from != f.from && busyFactor*int64(other.KiBPerSecond)+smallBytes>>10 > int64(f.KiBPerSecond)
 	}
-	return f.condition == Slow && f.disk != nil && !slices.ContainsFunc(s.disks.all, writesAsMuch)
+	return f.condition == Slow && f.disk != nil && (f.CatchesUp || !slices.ContainsFunc(s.disks.all, writesAsMuch))
 }
 
 // farWorseThan is false unless the other disk or link has worked during the fault. An idle one proves nothing.

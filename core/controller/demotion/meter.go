@@ -33,6 +33,8 @@ const (
 	// above longestQueueMs was an outage instead.
 	longestQueueMs = 10_000
 	never          = math.MaxInt32
+	// catchUpBytesPerMs is the bandwidth that even the smallest healthy disk has, 4 MiB per second.
+	catchUpBytesPerMs = 4 << 10
 )
 
 // Waits summarizes a Meter. The figures of past seconds include the unfinished wait.
@@ -46,6 +48,9 @@ type Waits struct {
 	// BusyMs is the part of OpenMs in which the device has completed other work, or that its recent speed explains.
 	BusyMs       int32
 	KiBPerSecond int32 // written in the last 9 seconds, or in the last 4 if that is more
+
+	// CatchesUp is set while a healthy disk may still be writing the data of a catch-up or a repair.
+	CatchesUp bool
 }
 
 // Meter measures the waits for one log directory or one peer. It follows a few operations, always including the oldest
@@ -57,6 +62,8 @@ type Meter struct {
 
 	bytes, completedBytes int64
 	bytesAtSecond         [medianSeconds + 1]int64 // bytes at the start of each second, beginning with the current one
+
+	catchUpBytes, catchUpAtMs int64 // the result of catchUpLeft at one time, and that time
 
 	lastSync, lastSuccess moment
 	lastWaitMs            int32 // of the latest completed sync
@@ -146,6 +153,18 @@ func (m *Meter) Load(nowMs, bytes int64) {
 	m.bytes += bytes
 }
 
+// LoadCatchUp counts bytes that the broker copies as fast as the disk allows. They excuse waits for as long as the
+// smallest healthy disk needs to write them. A completed sync limits that to the longest queue.
+func (m *Meter) LoadCatchUp(nowMs, bytes int64) {
+	m.catchUpBytes, m.catchUpAtMs = m.catchUpLeft(nowMs)+bytes, nowMs
+}
+
+// catchUpLeft returns the bytes of LoadCatchUp that the smallest healthy disk has not written by a time. It
+// includes those that have arrived since.
+func (m *Meter) catchUpLeft(atMs int64) int64 {
+	return max(m.catchUpBytes-max(atMs-m.catchUpAtMs, 0)*catchUpBytesPerMs, 0)
+}
+
 // Begin starts a wait until a log is written or synced up to end.
 func (m *Meter) Begin(nowMs int64, log stream.ID, end record.Offset, until Completion) {
 	m.advance(nowMs)
@@ -191,6 +210,8 @@ func (m *Meter) finish(nowMs int64, s *sample, event Completion) {
 	if event == Synced {
 		m.lastSuccess, m.completedBytes = moment{s.beganMs, true}, s.bytes
 		m.lastWaitMs = m.lastSuccess.age(nowMs)
+		mayBeQueued := longestQueueMs*catchUpBytesPerMs + m.bytes - s.bytes
+		m.catchUpBytes, m.catchUpAtMs = min(m.catchUpLeft(nowMs), mayBeQueued), nowMs
 		m.open[Written] = slices.DeleteFunc(m.open[Written], func(w sample) bool { return w.beganMs < s.beganMs })
 	}
 }
@@ -204,13 +225,15 @@ func (m *Meter) IdleMs(nowMs int64) int32 { return m.lastSync.age(nowMs) }
 // Waits returns the current figures.
 func (m *Meter) Waits(nowMs int64) Waits {
 	m.advance(nowMs)
-	w, h := Waits{SuccessMs: m.lastSuccess.age(nowMs)}, m.history
+	w, h := Waits{SuccessMs: m.lastSuccess.age(nowMs), CatchesUp: m.catchUpLeft(nowMs) > 0}, m.history
 	var unexplainedMs int64
 	for until, open := range m.open {
 		if len(open) > 0 {
 			h.add(&open[0], nowMs)
 			w.OpenMs = max(w.OpenMs, int32(min(nowMs-open[0].beganMs, never)))
-			unexplainedMs = max(unexplainedMs, nowMs-open[0].beganMs-m.pace[until].busyMs(&open[0]))
+			// A catch-up can fill the queue of a device before that has shown its speed.
+			catchUpMs := min(m.catchUpLeft(open[0].beganMs)/catchUpBytesPerMs, longestQueueMs)
+			unexplainedMs = max(unexplainedMs, nowMs-open[0].beganMs-max(m.pace[until].busyMs(&open[0]), catchUpMs))
 		}
 	}
 	w.BusyMs = w.OpenMs - int32(min(unexplainedMs, never))

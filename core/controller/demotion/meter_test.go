@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 
+	"odradek/core/api"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -68,6 +69,41 @@ func TestLargeSyncOfASlowDeviceIsNoStall(t *testing.T) {
 	}
 }
 
+func TestCatchUpExcusesADiskForALimitedTime(t *testing.T) {
+	for _, c := range []struct{ mib, syncedAtMs, untilMs int64 }{{20, 100, 5120}, {1000, 100, 10_100},
+		{1000, 30_000, 40_000}} {
+		var m Meter
+		m.LoadCatchUp(0, c.mib<<20)
+		m.Begin(0, stream.ID{}, 1, Synced)
+		m.Complete(c.syncedAtMs, stream.ID{}, 1, Synced)
+		if !m.Waits(c.untilMs-1).CatchesUp || m.Waits(c.untilMs).CatchesUp {
+			t.Errorf("%+v: the excuse ends at another time", c)
+		}
+	}
+}
+
+func TestCatchUpDelaysAStallForALimitedTime(t *testing.T) {
+	for mib, stallsAtMs := range map[int64]int64{0: 2000, 20: 7120, 1000: 12_000} {
+		var m Meter
+		m.LoadCatchUp(0, mib<<20)
+		m.Begin(0, stream.ID{}, 1, Synced)
+		limits := Thresholds{SlowMs: 200, StallMs: 2000}
+		before, _ := limits.Classify(m.Waits(stallsAtMs-1), 0)
+		if after, _ := limits.Classify(m.Waits(stallsAtMs), 0); before == Stalled || after != Stalled {
+			t.Errorf("behind %d MiB, the disk does not stall after %d ms", mib, stallsAtMs)
+		}
+	}
+}
+
+func TestReportWithoutCatchUpIsValid(t *testing.T) {
+	var tags kmsg.Tags
+	(&Report{Disks: []Disk{{}}}).AddTo(&tags)
+	data, _ := api.Tagged(&tags, tag)
+	if tags.Set(tag, data[:len(data)-1]); ReportIn(&tags) == nil {
+		t.Error("a report of release 0.7.0 is rejected")
+	}
+}
+
 func choose(condition bool, then, otherwise int64) int64 {
 	if condition {
 		return then
@@ -97,7 +133,7 @@ func TestTaggedFieldsSurviveEncoding(t *testing.T) {
 			Links: rapid.SliceOfN(rapid.Make[Link](), 1, 3).Draw(t, "links")}
 		report.Exposure, report.Metadata = Secured, 3
 		for i := range report.Links {
-			report.Links[i].KiBPerSecond = 0
+			report.Links[i].KiBPerSecond, report.Links[i].CatchesUp = 0, false
 		}
 		report.AddTo(&tags)
 		if got := ReportIn(&tags); !reflect.DeepEqual(got, report) {

@@ -70,6 +70,12 @@ func (r *Report) code(c *coder.Coder) {
 	for i := range r.Links {
 		coder.Int32(c, &r.Links[i].BusyMs)
 	}
+	if c.Reading() && c.Unread() == 0 { // a report of release 0.7.0
+		return
+	}
+	for i := range r.Disks {
+		c.Bool(&r.Disks[i].CatchesUp)
+	}
 }
 
 // AddTo adds the report to the tagged fields of a heartbeat.
