@@ -9,6 +9,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/evidence"
 	"odradek/core/record"
+	"odradek/core/replica/doubt"
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
@@ -34,7 +35,7 @@ var checkpointFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPoi
 
 // smallFiles are the other files at the root that are replaced as a whole.
 var smallFiles = []string{contract.CleanMark, formats.StreamsFile, evidence.HistoryFile, evidence.ConflictFile,
-	IdentityCopy}
+	IdentityCopy, doubt.File}
 
 // marks are what the checkpoint files of a directory say, by folder.
 type marks struct {

@@ -17,8 +17,9 @@ var ErrJournalRemoved = errors.New("the write-ahead journal directory was remove
 type KeptJournal struct {
 	Files []string // relative to the log directory; an operator accepts the loss by removing them
 	Why   string
-	// IsNewDamage is set if only damage that this start has found keeps the journal. No entry waits in it.
-	IsNewDamage bool
+
+	IsNew         bool // no earlier start has kept it
+	HasUnreplayed bool // entries wait in it
 }
 
 // KeptJournals returns the journals that Replay has kept.
@@ -37,7 +38,7 @@ func (r *replay) keptJournals() (kept []KeptJournal) {
 			k.Files = append(k.Files, p.Run.Kept())
 		}
 		reasons := describeWaiting(p)
-		k.IsNewDamage = p.Origin != startup.Kept && len(reasons) == 0
+		k.IsNew, k.HasUnreplayed = p.Origin != startup.Kept, len(reasons) > 0
 		if p.Damage != startup.Intact {
 			reasons = slices.Insert(reasons, 0, describeDamage(p.Damage))
 		}

@@ -72,6 +72,7 @@ var coreBasePackages = []string{
 	"core/group/progress", "core/base/prng", "core/base/mask", "core/base/timer", "core/image", "core/config",
 	"core/security/access", "core/security", "core/security/quota", "core/producer", "core/evidence", "core/contract",
 	"core/coordinator", "core/tier/tiermsg", "core/request", "core/controller/demotion", "core/controller/fitness",
+	"core/request/tableguard",
 }
 
 // coreComponents are the components of a node, from the lowest layer to the highest. Each owns its state, and may

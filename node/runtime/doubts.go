@@ -10,24 +10,22 @@ import (
 	"sync/atomic"
 	"time"
 
+	"odradek/core/contract"
 	"odradek/core/image"
-	"odradek/core/record"
-	"odradek/core/stream"
+	"odradek/core/replica/doubt"
 	"odradek/disk/segment"
 	"odradek/internal/base/trouble"
 )
 
-// doubt is the problem that logs may have lost their newest records, because of a corrupt journal or a hole. It lasts
-// until its files are removed. The node removes them itself once other brokers have supplied the end of each log.
-type doubt struct {
+// doubtFiles are the files of a kept journal or a hole. They fail the health check until they are removed.
+type doubtFiles struct {
 	trouble   trouble.Trouble
+	dir       *segment.Dir
 	paths     []string
 	isJournal bool
 
-	// waiting has the logs that another broker has yet to confirm. It is empty if the doubt is resolved, or if only an
-	// operator can resolve it. Only the goroutine that runs the core uses it.
-	waiting  []stream.ID
-	resolved atomic.Bool
+	doubt    doubt.Doubt // only the goroutine that runs the core uses it
+	resolved atomic.Bool // the files are to be removed
 }
 
 // reportedHoles is the number of partitions with a hole that one health check names.
@@ -35,62 +33,60 @@ const reportedHoles = 5
 
 // noteDoubts records what recovery has found in n.dirs.
 func (n *Node) noteDoubts(dirs []*segment.Dir) {
-	var list []*doubt
-	id := int32(n.cfg.NodeID)
+	var list []*doubtFiles
 	for i, d := range dirs {
-		for _, kept := range d.KeptJournals() {
-			x := &doubt{isJournal: true}
-			for _, name := range kept.Files {
-				x.paths = append(x.paths, filepath.Join(n.dirs[i].path, name))
-			}
-			x.trouble = trouble.KeptJournal(id, kept.Why, x.paths)
-			if kept.IsNewDamage {
-				x.waiting = d.Streams()
-			}
-			list = append(list, x)
+		files := n.describeDoubts(d, n.dirs[i].path)
+		stored, _ := d.ReadOptional(doubt.File) // Without it, earlier findings need an operator.
+		var open []byte
+		for k, f := range d.Findings() {
+			files[k].doubt = doubt.New(f, stored)
+			open = files[k].doubt.AppendTo(open)
 		}
-		for _, hole := range d.Holes() {
-			marker := filepath.Join(n.dirs[i].path, hole.Marker)
-			x := &doubt{trouble: trouble.Hole(id, marker), paths: []string{marker}}
-			if hole.IsNew {
-				x.waiting = []stream.ID{hole.Stream}
-			}
-			list = append(list, x)
+		if !slices.Equal(open, stored) {
+			storeDoubts(d, open)
 		}
+		list = append(list, files...)
 	}
 	n.health.doubts.Store(&list)
 }
 
-// reviewDoubts is called with each image that is published after the node has become ready.
-func (n *Node) reviewDoubts(img *image.Image) {
-	for _, x := range *n.health.doubts.Load() {
-		x.review(img, n.cfg.NodeID, *n.voters.Load())
+// describeDoubts returns the files of each of a directory's findings.
+func (n *Node) describeDoubts(d *segment.Dir, root string) (list []*doubtFiles) {
+	id := int32(n.cfg.NodeID)
+	for _, kept := range d.KeptJournals() {
+		x := &doubtFiles{dir: d, isJournal: true}
+		for _, name := range kept.Files {
+			x.paths = append(x.paths, filepath.Join(root, name))
+		}
+		x.trouble = trouble.KeptJournal(id, kept.Why, x.paths)
+		list = append(list, x)
 	}
+	for _, hole := range d.Holes() {
+		marker := filepath.Join(root, hole.Marker)
+		list = append(list, &doubtFiles{trouble: trouble.Hole(id, marker), dir: d, paths: []string{marker}})
+	}
+	return list
 }
 
-// review drops the logs that another broker has confirmed. If this node leads one first, nothing can confirm it any
-// more, because the other replicas then follow this one.
-func (x *doubt) review(img *image.Image, self record.NodeID, voters []record.NodeID) {
-	if len(x.waiting) == 0 {
-		return
-	}
-	leads := false
-	x.waiting = slices.DeleteFunc(x.waiting, func(id stream.ID) bool {
-		if id == stream.Metadata {
-			return !slices.Equal(voters, []record.NodeID{self})
+// storeDoubts ignores a failure. A missing list only leaves the files to an operator, and the logs of a failing disk
+// take their directory offline.
+func storeDoubts(d *segment.Dir, open []byte) {
+	slot := contract.Slot{Dir: d.ID(), Name: doubt.File}
+	_ = d.WriteSlot(contract.Store{Slot: slot, Bytes: open, Remove: open == nil})
+}
+
+// reviewDoubts is called with each image that is published after the node has become ready, before any response that
+// depends on that image.
+func (n *Node) reviewDoubts(img *image.Image) {
+	for _, x := range *n.health.doubts.Load() {
+		if !x.doubt.Review(img, n.cfg.NodeID, *n.voters.Load()) {
+			continue
 		}
-		t, ok := img.TopicByID(id.Topic)
-		if !ok || int(id.Partition) >= len(t.Partitions) {
-			return true
+		if x.doubt.State == doubt.Resolved {
+			x.resolved.Store(true)
+		} else {
+			storeDoubts(x.dir, nil)
 		}
-		p := t.Partitions[id.Partition]
-		leads = leads || p.Leader == self
-		isLedByOther := p.Leader != self && p.Leader != record.NoNode
-		return isLedByOther && (slices.Contains(p.Isr, self) || !slices.Contains(p.Replicas, self))
-	})
-	x.resolved.Store(len(x.waiting) == 0)
-	if leads {
-		x.waiting = nil
 	}
 }
 
@@ -107,7 +103,7 @@ func (n *Node) watchDoubts(ctx context.Context) {
 }
 
 // hasEnded removes the files of a resolved doubt, and reports whether they are gone.
-func (n *Node) hasEnded(x *doubt) bool {
+func (n *Node) hasEnded(x *doubtFiles) bool {
 	if x.resolved.Swap(false) {
 		n.log.Info("other replicas had all records that this node may have lost", "path", x.paths[0])
 		for _, path := range x.paths {

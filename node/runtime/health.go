@@ -38,7 +38,7 @@ type health struct {
 	blocked  atomic.Bool // see watchCore
 	clock    atomic.Pointer[core.ClockView]
 
-	doubts atomic.Pointer[[]*doubt]
+	doubts atomic.Pointer[[]*doubtFiles]
 	losses losses
 
 	healing atomic.Pointer[func() *trouble.Healing]

@@ -1,12 +1,15 @@
 package runtime
 
 import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/icebergmsg"
-	"odradek/core/image"
 	"odradek/core/replica"
+	"odradek/core/request"
+	"odradek/core/request/tableguard"
 	"odradek/internal/base/membudget"
 	"odradek/internal/base/trouble"
 )
@@ -55,7 +58,7 @@ func (n *Node) tableTroubles() (list []trouble.Trouble) {
 		return nil
 	}
 	for t := range img.Topics() {
-		if hasTable(img, t.Name) {
+		if tableguard.HasTable(img, t.Name) {
 			problem := trouble.TableFailing(int32(n.cfg.NodeID), t.Name, "the broker has no "+config.IcebergURLKey)
 			problem.Next = "restart the broker with iceberg.url, or set odradek.iceberg.mode=off on the topic"
 			list = append(list, problem)
@@ -64,7 +67,14 @@ func (n *Node) tableTroubles() (list []trouble.Trouble) {
 	return list
 }
 
-func hasTable(img *image.Image, topic string) bool {
-	_, hasMode := img.ConfigValue(image.ResourceTopic, topic, config.IcebergModeKey)
-	return hasMode && config.IcebergTableOf(topic, config.Entries(img, image.ResourceTopic, topic)).Name != ""
+// completeTables precedes a deletion of topics.
+func (n *Node) completeTables(req *kmsg.DeleteTopicsRequest) request.After {
+	img := n.Image()
+	if img == nil {
+		return nil
+	}
+	if t := n.tables.Load(); t != nil {
+		return tableguard.Filter(req, img, (*t).Complete)
+	}
+	return tableguard.Filter(req, img, tableguard.WithoutWriter(img, n.cfg.NodeID))
 }

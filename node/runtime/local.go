@@ -40,7 +40,7 @@ func (n *Node) serveLocally(r *contract.Request, from wire.Client) (kmsg.Respons
 		}
 	case *kmsg.DeleteTopicsRequest:
 		if !r.Enveloped { // otherwise, the forwarding broker has completed the tables
-			return n.completeTables(req)
+			return nil, n.completeTables(req)
 		}
 	case *mirror.DescribeRequest:
 		return nil, n.describeMirrors(req)

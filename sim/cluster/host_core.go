@@ -106,6 +106,7 @@ func (n *Node) step(ev *contract.Event) {
 	n.followWithdrawal()
 	if n.W.Opt.Operated && !n.W.Cfg.BlackBox {
 		checkReady(n)
+		n.reviewDoubts()
 	}
 	n.arm()
 }

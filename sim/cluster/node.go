@@ -11,6 +11,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/replica/doubt"
 	"odradek/core/request/query"
 	"odradek/core/security/access"
 	"odradek/core/stream"
@@ -77,6 +78,7 @@ type Node struct {
 	StaleCopies   []stream.ID         // those of Outdated whose logs may end below their checkpoints
 	RestoredAt    *image.Image        // the newest metadata at the restore; nil once the broker has registered again
 	Separated     []string            // the journal markers that it had after a restore or a new log directory
+	storedDoubts  []byte              // stands for doubt.File
 	MayFork       bool                // it was wiped and has --standalone
 	Forked        bool                // it has started a second cluster, or has copied that cluster's log
 	CopiedFork    bool                // it is Forked because it has copied the log
@@ -151,6 +153,7 @@ type process struct {
 	told      map[Lane]Time
 	awaited   []awaitedCall
 	comeback  readinessTarget
+	doubts    []doubt.Doubt
 	knownFree []int64 // by DirID: the free space that the core last received
 
 	causes      *oracle.CauseTracker // nil for a released core and in black-box runs

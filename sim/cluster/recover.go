@@ -72,6 +72,7 @@ func (n *Node) recoverDirs() ([]contract.Event, error) {
 		n.Logs.CheckEntries(d.oracleView(), events[1:])
 	}
 	n.observeStart(events[1:])
+	n.noteDoubts()
 	boot.Streams = len(events) - 1
 	p.Streams = boot.Streams
 	p.View = query.View{Self: boot.NodeID, ClusterID: boot.ClusterID, Config: cfg}

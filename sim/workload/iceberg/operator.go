@@ -125,7 +125,8 @@ func (r *run) createTopic(s *workload.Script, old record.UUID) {
 	}
 	s.Insist(func() bool {
 		if old != (record.UUID{}) {
-			s.Call(proto.Any(), requests.DeleteTopic(old, 1000))
+			r.checkDeletionGuard(old)
+			s.Call(proto.Any(), requests.DeleteTopic(old, 1000)) // as through a broker of Apache Kafka
 		}
 		s.Call(proto.Any(), requests.CreateTopic(topicName, o.Partitions, r.w.Opt.BrokerCount(), 1000, configs...))
 		return r.topic != nil && r.topic.ID != old
