@@ -170,6 +170,7 @@ type Opened struct {
 	Producers     []producer.Entry
 	Cut           int64  // bytes that recovery cut from the tail
 	Damage        string // "" or why nothing of the stream can be served
+	KeepsSegments bool   // the directory has segments that were kept when the log was emptied
 }
 
 // OffsetRange is the offsets from From up to but not including To.

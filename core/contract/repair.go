@@ -36,6 +36,9 @@ type Mend struct {
 	// Salvage rewrites nothing. It reads about Bytes of intact batches, starting at the offset Base, from the segments
 	// that were kept when the log was emptied.
 	Salvage bool
+	// Release rewrites nothing. It deletes those of the kept segments that end at or below the offset Base, and then
+	// the lowest others until it has freed Bytes.
+	Release bool
 }
 
 // Mended is the result of a repair step.
@@ -48,6 +51,9 @@ type Mended struct {
 	WantsBytes int64 // the size of the lost batches in Wants, or 0 if it is unknown
 
 	Salvaged []byte // the result of Mend.Salvage, which may be empty; the core owns the slice
+
+	Released      int64 // the bytes that Mend.Release has freed
+	KeepsSegments bool  // Mend.Release has left kept segments
 }
 
 func (s *Scrub) print(l *line) {
@@ -74,6 +80,9 @@ func (m *Mend) print(l *line) {
 	l.sum("batches", m.Batches)
 	if m.Drop {
 		l.word(" drop")
+	}
+	if m.Release {
+		l.num("release", m.Bytes)
 	}
 }
 

@@ -88,6 +88,9 @@ func (l *Logs) noteDamage(rep *Replica, lost contract.OffsetRange) {
 		env.Number("from", lost.From), env.Number("to", lost.To), env.Text("why", lost.Why))
 }
 
+// SetKeepsSegments sets KeepsSegments.
+func (r *Replica) SetKeepsSegments(keeps bool) { r.KeepsSegments = keeps }
+
 // MaySendUnverified reports whether a response may name the batches from an offset on without a job that verifies them.
 func (l *Logs) MaySendUnverified(rep *Replica, from record.Offset) bool {
 	return rep.Ring.IsRecent(from, l.NowMs())

@@ -36,6 +36,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 			readOnly},
 		loggedHangingOffset: record.NoOffset, Superseded: superseded, tierState: inStore}
 	rep.newCopy = o.LogStart == o.LogEnd
+	rep.KeepsSegments = o.KeepsSegments
 	l.configureHold(rep)
 	rep.Cleaned = min(o.Cleaned, o.LogEnd)
 	if found {

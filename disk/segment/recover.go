@@ -65,7 +65,9 @@ func (d *Dir) Recover(folder Folder, scratch *Scratch) (*Log, *contract.Opened, 
 	if err != nil {
 		return nil, nil, err
 	}
-	r.log.superseded = supersededAmong(names)
+	if len(r.lost) == 0 { // Otherwise the log's end does not show which offsets it has.
+		r.log.superseded = supersededAmong(names)
+	}
 	d.recordHole(r)
 	return &Log{files: *r.log}, r.opened(), nil
 }
@@ -488,7 +490,8 @@ func (r *recovery) keep() {
 func (r *recovery) opened() *contract.Opened {
 	l := r.log
 	o := &contract.Opened{Dir: r.writer.id, Exists: true, Topic: l.topic, LogEnd: l.next, Epochs: r.epochs, Cut: r.cut,
-		Scanned: r.scanned, Lost: r.lost, Producers: r.producers.Entries()}
+		Scanned: r.scanned, Lost: r.lost, Producers: r.producers.Entries(),
+		KeepsSegments: len(supersededAmong(r.names)) > 0}
 	if len(l.segs) > 0 {
 		o.LogStart = l.segs[0].base
 	}

@@ -113,11 +113,6 @@ func (w *fileWriter) empty(l *logFiles, op *contract.DiskOp) error {
 	if err := w.dropStateAbove(l, record.NoOffset); err != nil {
 		return err
 	}
-	if len(aside) > 0 {
-		if err := w.dropAside(l); err != nil {
-			return err
-		}
-	}
 	if err := w.setFirstLabel(l, record.NoOffset); err != nil { // The first removal below syncs this.
 		return err
 	}
@@ -125,12 +120,10 @@ func (w *fileWriter) empty(l *logFiles, op *contract.DiskOp) error {
 		s := &l.segs[i]
 		within := func(r contract.OffsetRange) bool { return !r.Gap && r.From < s.next && r.To > s.base }
 		drop := w.removeSegment
-		if slices.ContainsFunc(op.Rescue, within) { // takes precedence, because the next repair deletes *.damaged
+		if slices.ContainsFunc(op.Rescue, within) { // takes precedence, because the new copy deletes other kept files
 			drop = w.rescueSegment
-		} else if slices.ContainsFunc(aside, within) {
-			drop = w.putAside
 		} else if len(aside) > 0 && s.size > 0 {
-			drop = func(_ string, s *segment) error { return w.supersede(l, s) }
+			drop = func(_ string, s *segment) error { return w.supersede(l, s, slices.ContainsFunc(aside, within)) }
 		}
 		if err := drop(l.folder, s); err != nil {
 			return err

@@ -50,7 +50,11 @@ func (u *Upkeep) repair(id stream.ID, plan *contract.Mend) (*contract.Mended, []
 		out.Salvaged = u.salvage(&v, plan.Base, plan.Bytes)
 		return out, nil
 	}
-	err := u.repairStep(&v, plan, out)
+	step := u.repairStep
+	if plan.Release {
+		step = u.releaseKept
+	}
+	err := step(&v, plan, out)
 	if err == nil {
 		return out, nil
 	}

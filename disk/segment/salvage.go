@@ -1,9 +1,7 @@
 package segment
 
 import (
-	"math"
 	"slices"
-	"strings"
 
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -22,18 +20,6 @@ type salvagePlace struct {
 	next record.Offset
 }
 
-// keptSegmentBase returns the base offset in the name of a superseded or a corrupt segment.
-func keptSegmentBase(name string) (record.Offset, bool) {
-	if log, isAside := strings.CutSuffix(name, asideSuffix); isAside {
-		return formats.ParseLog(log)
-	}
-	if _, ok := formats.ParseSuperseded(name); !ok {
-		return 0, false
-	}
-	digits, _, _ := strings.Cut(name, "-")
-	return formats.ParseLog(digits + formats.LogSuffix)
-}
-
 // salvage returns about limit bytes of consecutive intact batches that continue a log at an offset. It returns nothing
 // if no kept segment has them or a read fails, and the core then asks again later.
 func (u *Upkeep) salvage(v *View, from record.Offset, limit int64) []byte {
@@ -44,8 +30,8 @@ func (u *Upkeep) salvage(v *View, from record.Offset, limit int64) []byte {
 	// Kept segments overlap if the log was emptied more than once. The last one that begins early enough nearly always
 	// has the offset.
 	for _, name := range slices.Backward(names) {
-		if base, ok := keptSegmentBase(name); ok && base <= from {
-			if batches := u.salvageFile(v, names, name, base, from, limit); len(batches) > 0 {
+		if kept, ok := formats.ParseKept(name); ok && kept.Base <= from && from < kept.End {
+			if batches := u.salvageFile(v, names, name, kept, from, limit); len(batches) > 0 {
 				return batches
 			}
 		}
@@ -53,15 +39,8 @@ func (u *Upkeep) salvage(v *View, from record.Offset, limit int64) []byte {
 	return nil
 }
 
-func (u *Upkeep) salvageFile(v *View, names []string, name string, base, from record.Offset,
+func (u *Upkeep) salvageFile(v *View, names []string, name string, kept formats.Kept, from record.Offset,
 	limit int64) (batches []byte) {
-	end, isSuperseded := formats.ParseSuperseded(name)
-	if !isSuperseded {
-		end = base + math.MaxInt32
-	}
-	if end <= from {
-		return nil
-	}
 	file, err := u.host.Dir(v.dir).fs.Open(v.folder + "/" + name)
 	if err != nil {
 		return nil
@@ -71,8 +50,8 @@ func (u *Upkeep) salvageFile(v *View, names []string, name string, base, from re
 	if err != nil {
 		return nil
 	}
-	w := segmentReader{s: &segment{base: base, next: end, file: file, size: stream.Pos(size)}, path: name, next: base,
-		buf: &u.repairBuf}
+	w := segmentReader{s: &segment{base: kept.Base, next: kept.End, file: file, size: stream.Pos(size)}, path: name,
+		next: kept.Base, buf: &u.repairBuf}
 	if last := u.salvaged; last.id == v.id && last.name == name && last.next == from {
 		w.pos, w.next = last.pos, last.next
 	}
@@ -86,8 +65,8 @@ func (u *Upkeep) salvageFile(v *View, names []string, name string, base, from re
 			w.skip(h)
 		}
 		for it := record.StoredBatches(read); it.Next(); next = it.Batch.NextOffset() {
-			// The name of a corrupt segment does not bound its offsets, and no CRC covers them.
-			endsWithLeap := !isSuperseded && it.Batch.BaseOffset > next && it.Batch.NextOffset() == w.next
+			// The name of a corrupt segment may end after its offsets, and no CRC covers them.
+			endsWithLeap := kept.IsCorrupt && it.Batch.BaseOffset > next && it.Batch.NextOffset() == w.next
 			if endsWithLeap && !isFollowed(&w, names) {
 				u.salvaged = salvagePlace{}
 				return batches
@@ -111,8 +90,8 @@ func isFollowed(w *segmentReader, names []string) bool {
 		return b.BaseOffset >= w.next
 	}
 	for _, name := range names { // sorted
-		if base, ok := keptSegmentBase(name); ok && base > w.s.base {
-			return base == w.next
+		if kept, ok := formats.ParseKept(name); ok && kept.Base > w.s.base {
+			return kept.Base == w.next
 		}
 	}
 	return false

@@ -16,7 +16,7 @@ func (m *markerLog) keptFiles() (kept []string) {
 	names, err := m.dir.fs.List("orders-0")
 	check(m.t, err)
 	for _, name := range names {
-		if formats.IsRemoved(name) || strings.HasSuffix(name, asideSuffix) {
+		if _, isKept := formats.ParseKept(name); isKept {
 			kept = append(kept, strings.ReplaceAll(name, "0000000000000000000", ""))
 		}
 	}
@@ -44,14 +44,58 @@ func TestNewCopyKeepsWhatItHasNotReplaced(t *testing.T) {
 		}
 	}
 	recopy(4)
-	expect("at first", "0-2.superseded", "2-4.superseded", "4.log.damaged")
+	expect("at first", "0-2.superseded", "2-4.superseded", "4-6.log.damaged")
 	copyUpTo(3)
-	expect("after a part of the copy", "2-4.superseded", "4.log.damaged")
+	expect("after a part of the copy", "2-4.superseded", "4-6.log.damaged")
 	recopy(0)
-	expect("after a second repair", "0.log.damaged", "2-4.superseded", "4.log.damaged")
+	expect("after a second repair", "0-3.log.damaged", "2-4.superseded", "4-6.log.damaged")
+	m.store(contract.HighWatermarkCheckpoint, 0) // as the core does before it empties a log
 	m.restart()
-	copyUpTo(4)
-	expect("after a restart", "0.log.damaged", "4.log.damaged")
+	copyUpTo(5)
+	expect("after a restart", "4-6.log.damaged")
+	copyUpTo(6)
+	expect("after the whole copy")
+}
+
+func TestCopyThatHasLostRecordsKeepsTheFormerSegments(t *testing.T) {
+	m := newMarkerLog(t, "plain plain roll plain plain")
+	m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: sid("a"), All: true,
+		Aside: []contract.OffsetRange{{From: 2, To: 3}}}})
+	m.store(contract.HighWatermarkCheckpoint, 4)
+	if m.restart(); m.opened.LogEnd != 4 || len(m.keptFiles()) != 2 {
+		t.Errorf("the log ends at %d, has lost %v, and keeps %q", m.opened.LogEnd, m.opened.Lost, m.keptFiles())
+	}
+}
+
+func TestReleaseDeletesTheLowestKeptSegments(t *testing.T) {
+	m := newMarkerLog(t, "plain plain roll plain plain roll plain plain")
+	m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: sid("a"), All: true,
+		Aside: []contract.OffsetRange{{From: 2, To: 3}}}})
+	check(t, touch(m.dir.fs, "orders-0/"+formats.LogName(7)+".damaged")) // of release 0.7.0
+	m.dir.syncAll()
+	m.dir = openDir(m.disk.Mount())
+	all, err := recoverAll(m.dir)
+	if check(t, err); !all[0].KeepsSegments {
+		t.Error("recovery does not report the kept segments")
+	}
+	v, _ := m.dir.View(sid("a"))
+	for _, c := range []struct {
+		base  record.Offset
+		bytes int64
+		left  string
+	}{
+		{3, 0, "2-4.log.damaged 4-6.superseded 7.log.damaged"},
+		{3, 1, "4-6.superseded 7.log.damaged"},
+		{100, 0, "7.log.damaged"},
+		{100, 1, ""},
+	} {
+		var out contract.Mended
+		check(t, NewUpkeep(oneDir{dir: m.dir}).releaseKept(&v, &contract.Mend{Base: c.base, Bytes: c.bytes}, &out))
+		left := strings.Join(m.keptFiles(), " ")
+		if left != c.left || out.KeepsSegments != (left != "") || (out.Released > 0) != (left != "") {
+			t.Fatalf("%+v leaves %q, and returns %+v", c, left, out)
+		}
+	}
 }
 
 func TestRecoveryKeepsTheBatchesBehindAHole(t *testing.T) {

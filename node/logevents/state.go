@@ -132,7 +132,7 @@ var stateEvents = []Event{
 		Action:      "See [Node has outdated data](../operations/recovery.md#node-has-outdated-data)."},
 	{Msg: "damaged-copied", Level: slog.LevelInfo, Fields: "topic partition from notMended meaning",
 		Description: "a corrupt replica could not be repaired in place and is being copied again from the leader",
-		Action:      "Check the health of the disk. Delete any `*.log.damaged` files when you no longer need them."},
+		Action:      "Check the health of the disk."},
 	{Msg: "outdated-copied", Level: slog.LevelInfo, Fields: "topic partition from leader",
 		Description: "a replica of a compacted topic may have missed tombstones and is being copied again from the " +
 			"leader",

@@ -22,6 +22,7 @@ const (
 	Swapping               // the new file is being swapped in
 	Dropping               // the new file is being deleted
 	Salvaging              // the segments that were kept when the log was emptied are being read
+	Releasing              // those segments are being deleted
 )
 
 // Mend is the state of the repair of one corrupt segment.

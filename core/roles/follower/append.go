@@ -146,6 +146,9 @@ func (f *Follower) copyBatches(rep *replica.Replica, bytes []byte, committed rec
 		if !f.Sound {
 			err = b.CheckCRC()
 		}
+		if err == nil {
+			err = f.makeSpace(rep, &b)
+		}
 		if err == nil && !f.hasSpace(rep, &b) {
 			err = fmt.Errorf("the log directory is nearly full: delete topics or add space")
 		}

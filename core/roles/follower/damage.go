@@ -8,7 +8,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/image"
-	"odradek/core/logdir"
 	"odradek/core/record"
 	"odradek/core/replica"
 )
@@ -77,6 +76,9 @@ func (f *Follower) Repair(rep *replica.Replica, p *image.Partition) {
 		if p.DirectoryOf(f.Self) == image.DirLost { // possibly left over from an earlier replica
 			f.ReportDirectory(rep.ID)
 		}
+		if rep.KeepsSegments && rep.InSync() {
+			f.queueRelease(rep, 0)
+		}
 		return
 	}
 	_, unconfirmed := f.directoryToReport(rep.ID)
@@ -93,7 +95,7 @@ func (f *Follower) Repair(rep *replica.Replica, p *image.Partition) {
 
 // recopy empties a corrupt replica, so that it is fetched again from the leader.
 func (f *Follower) recopy(rep *replica.Replica) {
-	x := truncation{all: true, base: rep.Start}
+	x := truncation{all: true, base: rep.Start, preservedRanges: rep.Lost}
 	if rep.Pointer.Tiered {
 		rescued, ok := f.remote.MayRecopy(rep)
 		if !ok {
@@ -101,16 +103,14 @@ func (f *Follower) recopy(rep *replica.Replica) {
 		}
 		x.rescued = rescued
 	}
-	meaning := "the broker deletes the corrupt segments, because the new copy of the partition needs their disk space"
-	if f.logdir.Dirs[rep.Dir].Free-rep.Bytes() >= logdir.DiskReserve {
-		x.preservedRanges, meaning = rep.Lost,
-			"the corrupt segments are kept in the partition directory as *.log.damaged"
-	}
 	s := f.state(rep.ID)
 	f.Repairs.CopiedAnew++
 	f.Note(contract.NoteDamagedCopied, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
-		env.Number("from", rep.Lost[0].From), env.Text("notMended", s.unrepairableReason), env.Text("meaning", meaning))
-	s.unrepairableReason = ""
+		env.Number("from", rep.Lost[0].From), env.Text("notMended", s.unrepairableReason),
+		env.Text("meaning", "the broker keeps the former segments until the new copy has their offsets, or needs "+
+			"their disk space"))
+	s.unrepairableReason, s.release = "", nil
+	rep.SetKeepsSegments(true)
 	f.cancelRepair(rep.ID)
 	f.truncate(rep, x)
 }

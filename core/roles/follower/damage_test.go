@@ -69,28 +69,22 @@ func TestCorruptLastKnownLeaderReportsItsDirectory(t *testing.T) {
 	}
 }
 
-// Corrupt segments are kept, unless the new copy needs their space.
-func TestCorruptSegmentsAreKeptIfSpaceAllows(t *testing.T) {
-	for _, x := range []struct {
-		free int64
-		kept bool
-	}{{1 << 40, true}, {logdir.DiskReserve, false}} {
-		c, rep, _ := copier(t)
-		other := c.Self + 1
-		p := c.replica.CommittedPartition(rep)
-		p.Replicas, p.Leader, p.Isr, p.Directories = []record.NodeID{c.Self, other}, other, []record.NodeID{other},
-			[]record.UUID{image.DirLost, c.logdir.Dirs[rep.Dir].ID}
-		rep.Lost = []contract.OffsetRange{{From: 1, To: 2, Why: "its CRC"}}
-		c.logdir.Dirs[rep.Dir].Free, c.follower.state(rep.ID).unrepairableReason = x.free, "it is compacted"
-		if c.follower.Repair(rep, p); c.follower.delayed(rep.ID) == nil || len(c.Effects.Disk) > 0 {
-			t.Fatalf("truncated before the checkpoint files were updated: %+v", c.Effects.Disk)
-		}
-		c.settleCuts()
-		ops := c.Effects.Disk
-		if n := len(ops); n == 0 || ops[n-1].Kind != contract.DiskTruncate || !ops[n-1].All ||
-			(len(ops[n-1].Aside) == 1) != x.kept {
-			t.Errorf("with %d bytes free: %+v", x.free, ops)
-		}
+// The leader may never send the records, so even a full disk keeps the segments at first.
+func TestCorruptSegmentsAreKept(t *testing.T) {
+	c, rep, _ := copier(t)
+	other := c.Self + 1
+	p := c.replica.CommittedPartition(rep)
+	p.Replicas, p.Leader, p.Isr, p.Directories = []record.NodeID{c.Self, other}, other, []record.NodeID{other},
+		[]record.UUID{image.DirLost, c.logdir.Dirs[rep.Dir].ID}
+	rep.Lost = []contract.OffsetRange{{From: 1, To: 2, Why: "its CRC"}}
+	c.logdir.Dirs[rep.Dir].Free, c.follower.state(rep.ID).unrepairableReason = logdir.DiskReserve, "it is compacted"
+	if c.follower.Repair(rep, p); c.follower.delayed(rep.ID) == nil || len(c.Effects.Disk) > 0 {
+		t.Fatalf("truncated before the checkpoint files were updated: %+v", c.Effects.Disk)
+	}
+	c.settleCuts()
+	ops := c.Effects.Disk
+	if n := len(ops); n == 0 || !ops[n-1].All || len(ops[n-1].Aside) != 1 || !rep.KeepsSegments {
+		t.Errorf("the segments are not kept: %+v", ops)
 	}
 }
 

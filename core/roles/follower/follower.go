@@ -5,6 +5,7 @@ package follower
 import (
 	"odradek/core/cluster/lifecycle"
 	"odradek/core/config"
+	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/logdir"
 	"odradek/core/record"
@@ -81,6 +82,8 @@ type state struct {
 
 	unrepairableReason string // the reason why a repair is impossible
 	wantsSalvage       bool   // the leader cannot read the batch at the end of this log
+
+	release *contract.Mend // the deletion of kept segments that waits in the repair queue, or nil
 
 	leaderStart leaderStart
 	protectedBy protectingLeader

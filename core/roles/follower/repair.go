@@ -55,7 +55,7 @@ func (f *Follower) RepairSlice() {
 	for id, ok := f.repairQueue.Next(); ok; id, ok = f.repairQueue.Next() {
 		if rep := f.replica.Replicas[id]; f.repairable(rep) {
 			f.beginRepair(rep)
-		} else {
+		} else if !f.beginRelease(rep) {
 			f.beginSalvage(rep)
 		}
 	}
@@ -75,6 +75,7 @@ func (f *Follower) RepairSlice() {
 	case m.Wants.From < m.Wants.To && m.Batches == nil:
 		f.fetchFromLeader(m, rep)
 	default:
+		f.logdir.AddCatchUp(rep.Dir, min(int64(m.Segment.Size), repairBytes))
 		f.repairStep(m, repair.Writing, &contract.Mend{Base: m.Segment.Base, Batches: m.Batches,
 			Bytes: f.Config.Limits.Bytes(repairBytes), Index: rep.Roll.Index})
 	}
@@ -123,8 +124,12 @@ func (f *Follower) repairStep(m *repair.Mend, stage repair.Stage, step *contract
 func (f *Follower) OnRepairStepDone(done *contract.Mended) {
 	m := f.repairQueue.Now
 	stage := m.Stage
-	if stage == repair.Salvaging {
+	switch stage {
+	case repair.Salvaging:
 		f.onSalvaged(m, done.Salvaged)
+		return
+	case repair.Releasing:
+		f.onReleased(m, done)
 		return
 	}
 	m.Stage, m.Wants, m.Written = repair.Idle, done.Wants, done.Done

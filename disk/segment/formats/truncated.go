@@ -2,6 +2,7 @@ package formats
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 
@@ -40,19 +41,41 @@ func RescuedName(base, next record.Offset) string {
 // ignore the file.
 const SupersededSuffix = ".superseded"
 
-// SupersededName returns the name of such a file.
-func SupersededName(base, next record.Offset) string {
-	return segmentFileName(base, fmt.Sprintf("-%020d%s", next, SupersededSuffix))
+// damagedSuffix is like SupersededSuffix for a corrupt segment.
+const damagedSuffix = LogSuffix + ".damaged"
+
+// Kept describes a file with either suffix.
+type Kept struct {
+	Base, End record.Offset
+	IsCorrupt bool
 }
 
-// ParseSuperseded returns the end offset in the name of such a file.
-func ParseSuperseded(name string) (next record.Offset, ok bool) {
-	rest, found := strings.CutSuffix(name, SupersededSuffix)
-	if !found {
-		return 0, false
+// Name returns the name of the file.
+func (k Kept) Name() string {
+	suffix := SupersededSuffix
+	if k.IsCorrupt {
+		suffix = damagedSuffix
 	}
-	_, digits, _ := strings.Cut(rest, "-")
-	return ParseLog(digits + LogSuffix)
+	return segmentFileName(k.Base, fmt.Sprintf("-%020d%s", k.End, suffix))
+}
+
+// ParseKept parses the name of such a file. Release 0.7.0 names a corrupt segment without its end, which is then the
+// highest possible one.
+func ParseKept(name string) (k Kept, ok bool) {
+	offsets, isIntact := strings.CutSuffix(name, SupersededSuffix)
+	if !isIntact {
+		offsets, k.IsCorrupt = strings.CutSuffix(name, damagedSuffix)
+	}
+	base, end, hasEnd := strings.Cut(offsets, "-")
+	if k.Base, ok = ParseLog(base + LogSuffix); !ok || offsets == name {
+		return k, false
+	}
+	if !hasEnd {
+		k.End = k.Base + math.MaxInt32
+		return k, k.IsCorrupt
+	}
+	k.End, ok = ParseLog(end + LogSuffix)
+	return k, ok
 }
 
 // IsRemoved reports whether a file holds batches that are no longer part of the log.
