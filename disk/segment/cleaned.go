@@ -59,6 +59,9 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 			out.buf = append(out.buf, gap.Data...)
 		}
 	}
+	if b.Control() && keptRecords < b.Count {
+		out.segment.compactions.Purged = true
+	}
 	c.result.Removed += int64(b.Count - keptRecords)
 	if len(out.buf)-from != int(b.Size) || keptRecords != b.Count {
 		out.changed = true
@@ -109,7 +112,11 @@ func (c *Cleaning) retains(b *record.Batch, r *record.KeyIter, k *compaction.Key
 		return false
 	}
 	horizon, hasHorizon := b.Horizon()
-	return r.HasValue || !hasHorizon || c.plan.Now < horizon || c.plan.Protects(b.LastOffset())
+	if r.HasValue || !hasHorizon || c.plan.Now < horizon || c.plan.Protects(b.LastOffset()) {
+		return true
+	}
+	c.out.segment.compactions.Purged = true
+	return false
 }
 
 // isProducersLast reports whether b is the batch from which its producer's state must be recovered.
@@ -149,7 +156,7 @@ func (c *Cleaning) beginFile() error {
 		return err
 	}
 	out.segment = newSegment(first.base, file)
-	out.segment.limit = limits
+	out.segment.limit, out.segment.compactions.Passes = limits, 1
 	c.out = out
 	return nil
 }

@@ -211,7 +211,7 @@ func TestZerosAreCutBeforeANextSegment(t *testing.T) {
 	for name, leave := range map[string]func(f *filler){ // any order: each for itself
 		"damaged": func(f *filler) { check(t, f.disk.Flip("orders-0/"+formats.LogName(0), 12_345, 3)) },
 		"followed": func(f *filler) {
-			file, err := f.disk.Mount().Create("orders-0/" + nextName(30))
+			file, err := f.disk.Mount().Create("orders-0/" + formats.NextName(30))
 			check(t, err)
 			_, err = file.WriteAt([][]byte{stamped(spec{base: 30, n: 1, pid: -1})}, 0)
 			check(t, err)

@@ -186,7 +186,7 @@ func (h *Handover) promote(u *Upkeep, f *futureReplica) {
 	*l = logFiles{id: old.id, topic: old.topic, folder: old.folder, gen: old.gen, next: old.next, limits: old.limits,
 		epochs: old.epochs, stateEnd: old.stateEnd, snapshots: old.snapshots, superseded: old.superseded}
 	for i, r := range f.segs {
-		r.number, r.next = old.segs[i].number, old.segs[i].next
+		r.number, r.next, r.compactions = old.segs[i].number, old.segs[i].next, old.segs[i].compactions
 		l.segs = append(l.segs, r.segment)
 	}
 	delete(u.futures, h.plan.Name)

@@ -16,26 +16,34 @@ import (
 //   - The Size of a label counts only if a later segment exists. The segment was then durable in full, so a label needs
 //     no sync of its own.
 //   - A label is durably removed before its segment, unless that is the last one or a swap is replacing it.
+//   - The segment that a label names as the next one is removed only after that label, or by a truncation.
 //   - The label that names the first segment is renamed or removed, durably, before that segment is removed.
 //   - A segment without a label is taken as it is. The metadata log has no labels, because it must be complete from a
 //     snapshot on anyway.
 
-// labelAs returns the label of a segment with its current transaction index.
-func (s *segment) labelAs(size int64) formats.Label {
-	return formats.Label{Base: s.base, Size: size, Aborted: s.txns.count, Sum: s.txns.sum}
+// labelAs returns a label of a segment with its current transaction index.
+func (s *segment) labelAs(kind formats.LabelKind) formats.Label {
+	return formats.Label{Kind: kind, Base: s.base, Aborted: s.txns.count, Sum: s.txns.sum}
+}
+
+// closedLabel returns the label of a closed segment whose successor begins at next.
+func (s *segment) closedLabel(next record.Offset) formats.Label {
+	label := s.labelAs(formats.LabelClosed)
+	label.Size, label.Next, label.Compactions = int64(s.size), next, s.compactions
+	return label
 }
 
 // labelName returns the name of a label's file, or "" if the label says nothing.
 func labelName(id stream.ID, label formats.Label) string {
-	if id == stream.Metadata || label.Size == formats.ActiveSize && label.Aborted == 0 {
+	if id == stream.Metadata || label.Kind == formats.LabelActive && label.Aborted == 0 {
 		return ""
 	}
 	return label.Name()
 }
 
-// setLabel replaces the label of a segment. size is the size of a closed segment, or formats.ActiveSize.
-func (w *fileWriter) setLabel(l *logFiles, s *segment, size int64) (err error) {
-	name := labelName(l.id, s.labelAs(size))
+// setLabel replaces the label of a segment.
+func (w *fileWriter) setLabel(l *logFiles, s *segment, label formats.Label) (err error) {
+	name := labelName(l.id, label)
 	if name == s.label {
 		return nil
 	}
@@ -49,7 +57,7 @@ func (w *fileWriter) setLabel(l *logFiles, s *segment, size int64) (err error) {
 func (w *fileWriter) setFirstLabel(l *logFiles, base record.Offset) (err error) {
 	name := ""
 	if base != record.NoOffset {
-		name = labelName(l.id, formats.Label{Base: base, Size: formats.FirstSize})
+		name = labelName(l.id, formats.Label{Kind: formats.LabelFirst, Base: base})
 	}
 	if name == l.firstLabel {
 		return nil
@@ -97,11 +105,12 @@ func (d *dirFiles) removeLabel(folder, name string) error {
 // labelAll gives each segment of a log that has moved its label.
 func (w *fileWriter) labelAll(l *logFiles) error {
 	for i := range l.segs {
-		s, size := &l.segs[i], int64(formats.ActiveSize)
+		s := &l.segs[i]
+		label := s.labelAs(formats.LabelActive)
 		if s != l.last() {
-			size = int64(s.size)
+			label = s.closedLabel(l.segs[i+1].base)
 		}
-		if err := w.setLabel(l, s, size); err != nil {
+		if err := w.setLabel(l, s, label); err != nil {
 			return err
 		}
 	}

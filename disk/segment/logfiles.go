@@ -111,7 +111,7 @@ func (l *logFiles) setLimits(x stream.IndexLimits) {
 
 func (l *logFiles) path(base record.Offset) string {
 	if l.unsealed && l.last().base == base {
-		return l.folder + "/" + nextName(base)
+		return l.folder + "/" + formats.NextName(base)
 	}
 	return l.folder + "/" + formats.LogName(base)
 }

@@ -26,7 +26,7 @@ func TestCorruptBatchCostsNoUnsealedSegment(t *testing.T) {
 		m := newMarkerLog(t, "plain plain roll plain")
 		m.store(contract.HighWatermarkCheckpoint, 0)
 		fs := m.disk.Mount()
-		check(t, errors.Join(fs.Rename(segmentPath(2), "orders-0/"+nextName(2)), fs.SyncDir("orders-0")))
+		check(t, errors.Join(fs.Rename(segmentPath(2), "orders-0/"+formats.NextName(2)), fs.SyncDir("orders-0")))
 		m.corrupt(1, change)
 		if m.restart(); m.opened.LogEnd != 3 || m.outcomes() != ".x." {
 			t.Errorf("%s: %s, want a loss of offset 1 alone", name, printOpened(m.opened))
@@ -126,7 +126,7 @@ func TestJournalOverwritesNoCompactedSegment(t *testing.T) {
 // In a compacted log, a gap would be no loss.
 func TestRemovedSegmentIsLostDespiteAnOutdatedLabel(t *testing.T) {
 	m := newMarkerLog(t, "d1 a1 roll plain")
-	fs, label := m.disk.Mount(), m.dir.logs[sid("a")].files.segs[0].labelAs(formats.ActiveSize)
+	fs, label := m.disk.Mount(), m.dir.logs[sid("a")].files.segs[0].labelAs(formats.LabelActive)
 	check(t, fs.Rename("orders-0/"+m.dir.logs[sid("a")].files.segs[0].label, "orders-0/"+label.Name()))
 	check(t, m.disk.Unlink(segmentPath(0)))
 	if m.restart(); len(m.opened.Lost) != 1 || m.opened.Lost[0].Gap {
@@ -315,7 +315,7 @@ func TestCompactedRecordsThatReturnHaveTheirEpoch(t *testing.T) {
 	check(t, m.dir.onFile(segmentPath(0), func(file vfs.File) error {
 		return errors.Join(writeWhole(file, compacted, 0), file.Truncate(int64(len(compacted))))
 	}))
-	check(t, m.disk.Unlink("orders-0/"+formats.Label{Size: m.starts[4]}.Name()))
+	check(t, m.disk.Unlink("orders-0/"+m.dir.logs[sid("a")].files.segs[0].label))
 	if m.restart(); len(m.opened.Epochs) != 1 || m.opened.Epochs[0].Start != 1 {
 		t.Errorf("%s, want an epoch that begins with the first batch", printOpened(m.opened))
 	}

@@ -14,6 +14,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
+	"odradek/disk/segment/internal/inventory"
 	"odradek/disk/vfs"
 )
 
@@ -55,13 +56,7 @@ func (d *Dir) Recover(folder Folder, scratch *Scratch) (*Log, *contract.Opened, 
 	if err != nil {
 		return nil, nil, err
 	}
-	if names, err = d.recreateMissingSegments(folder, names); err != nil {
-		return nil, nil, err
-	}
-	r, err := d.recoverLog(id, folder, names, scratch, false)
-	if errors.Is(err, errState) {
-		r, err = d.recoverLog(id, folder, names, scratch, true)
-	}
+	r, err := d.checkAndRecover(id, folder, names, scratch)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -73,13 +68,14 @@ func (d *Dir) Recover(folder Folder, scratch *Scratch) (*Log, *contract.Opened, 
 // Scratch is memory that Recover uses for one folder after another. The zero value is ready.
 type Scratch struct{ window []byte }
 
-func (d *Dir) recoverLog(id stream.ID, folder Folder, names []string, scratch *Scratch, distrusts bool) (*recovery, error) {
+func (d *Dir) recoverLog(id stream.ID, folder checkedFolder, scratch *Scratch, distrusts bool) (*recovery, error) {
 	r := &recovery{writer: &fileWriter{dirFiles: &d.dirFiles}, clean: d.clean, durableSegments: d.durableSegments,
 		scratch: scratch, log: &logFiles{id: id, topic: folder.topic, folder: folder.Name},
-		epoch: record.NoEpoch, producers: formats.ProducerWindows{}, names: names, labels: labelsOf(names),
+		epoch: record.NoEpoch, producers: formats.ProducerWindows{}, names: folder.names,
+		findings: folder.findings, overlapChecked: folder.overlapChecked,
 		start: folder.start, point: folder.point, floor: max(folder.point, folder.watermark), watermark: folder.watermark, cleaned: folder.cleaned, distrusts: distrusts}
 	r.readRescanMarks()
-	err := r.runWithFloors(names)
+	err := r.runWithFloors(folder.names)
 	if err != nil {
 		for i := range r.log.segs {
 			r.log.segs[i].file.Close()
@@ -110,7 +106,8 @@ type recovery struct {
 	names        []string // the files of the partition's directory at startup
 	staleAborted bool     // the current segment's transaction index has entries that the scan replaces
 
-	labels map[record.Offset]formats.Label // among names, by base offset
+	findings       map[record.Offset]inventory.Finding // of the segments among names, by base offset
+	overlapChecked bool                                // see checkedFolder
 
 	from      record.Offset // batches below are known by the files of the log's state
 	epoch     record.Epoch  // of the last batch from there on
@@ -240,7 +237,7 @@ func (r *recovery) takeIn(base, next record.Offset, names []string) error {
 		}
 	}
 	sc := &batchscan.Scanner{File: file, Path: l.path(base), End: size, Buf: r.window(size)}
-	isShort := r.isShort(base, next, size)
+	isShort := r.findings[base].LosesGap()
 	if next != record.NoOffset && next <= r.from && !isShort {
 		ok, err := r.known(sc, next)
 		if ok {
@@ -336,6 +333,9 @@ func (r *recovery) goesOn(sc *batchscan.Scanner, b *record.Batch, next record.Of
 			s.base))
 	}
 	if next != record.NoOffset && b.LastOffset() >= next { // whatever the next file holds: its name bounds this one
+		if !r.overlapChecked {
+			return errOverlap
+		}
 		return batchscan.Flaw(fmt.Sprintf("the batch at base offset %d extends into the next segment, which begins at offset %d",
 			b.BaseOffset, next))
 	}
@@ -504,7 +504,7 @@ func (r *recovery) opened() *contract.Opened {
 	startAt(o, r.start)
 	for i := range l.segs {
 		s := stream.Segment{Base: l.segs[i].base, File: l.segs[i].number, Size: l.segs[i].size, MaxTimestamp: l.segs[i].maxTS}
-		if file, ok := l.segs[i].file.(vfs.Dated); ok && (s.Size > 0 || r.labels[s.Base].Size > 0) {
+		if file, ok := l.segs[i].file.(vfs.Dated); ok && (s.Size > 0 || r.findings[s.Base].LosesGap()) {
 			at, _ := file.Modified() // 0 if it cannot be told: then it goes by size alone
 			s.Touched = record.UnixMillis(at)
 		}
@@ -568,7 +568,7 @@ func (r *recovery) dropStrayState(names []string) error {
 func (d *dirFiles) removeOrphans(folder string, names []string) error {
 	bases := segmentBases(names)
 	for _, name := range names {
-		base, isIndex := parseIndexName(name)
+		base, isIndex := inventory.IndexBase(name)
 		if _, hasSegment := slices.BinarySearch(bases, base); isIndex && !hasSegment {
 			if err := d.removeIfExist(folder + "/" + name); err != nil {
 				return err

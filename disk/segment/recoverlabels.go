@@ -11,28 +11,16 @@ import (
 	"odradek/disk/internal/badblock"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
+	"odradek/disk/segment/internal/inventory"
 	"odradek/disk/vfs"
 )
 
 // This file compares a partition directory with its labels; see labels.go.
 
-// labelsOf returns the labels among the names of a directory, by base offset. Of two labels for one segment, which a
-// manual copy can leave, it returns the one that demands less.
-func labelsOf(names []string) (labels map[record.Offset]formats.Label) {
-	for _, name := range names {
-		label, ok := formats.ParseLabel(name)
-		if !ok || label.Size == formats.FirstSize {
-			continue
-		}
-		if other, exists := labels[label.Base]; exists && other.Size <= label.Size {
-			continue
-		}
-		if labels == nil {
-			labels = map[record.Offset]formats.Label{}
-		}
-		labels[label.Base] = label
-	}
-	return labels
+// hasName reports whether a name is among sorted ones.
+func hasName(names []string, name string) bool {
+	_, exists := slices.BinarySearch(names, name)
+	return exists
 }
 
 func segmentBases(names []string) (bases []record.Offset) {
@@ -44,12 +32,6 @@ func segmentBases(names []string) (bases []record.Offset) {
 	return bases
 }
 
-// isShort reports whether a file has fewer bytes than its segment had when it was closed. next is the base of the
-// following segment, or NoOffset.
-func (r *recovery) isShort(base, next record.Offset, size int64) bool {
-	return next != record.NoOffset && size < r.labels[base].Size
-}
-
 // loseRest records the offsets behind the end of a short segment as lost. Unlike a gap, that also counts in a compacted
 // log.
 func (r *recovery) loseRest(sc *batchscan.Scanner, next record.Offset) error {
@@ -57,35 +39,33 @@ func (r *recovery) loseRest(sc *batchscan.Scanner, next record.Offset) error {
 	if r.log.next >= next {
 		return nil
 	}
-	why := fmt.Sprintf("segment file %s has %d bytes, but had %d when it was closed", sc.Path, sc.End,
-		r.labels[s.base].Size)
+	found := r.findings[s.base]
+	why := fmt.Sprintf("segment file %s has %d bytes, but had %d when it was closed", sc.Path, sc.End, found.Label.Size)
 	if sc.End == 0 {
 		why = fmt.Sprintf("segment file %s was removed or emptied", sc.Path)
-	} else if r.labels[s.base].Size == sc.End+1 { // see labelLostEnd
-		why = fmt.Sprintf("the end of the log was lost in or after segment file %s", sc.Path)
+	} else if found.State == inventory.LostEnd {
+		why = fmt.Sprintf("the end of segment file %s was lost, or segments after it", sc.Path)
 	}
 	return r.loseBatches(sc, int64(s.size), 0, next, why)
 }
 
-// labelLostEnd durably labels the last segment as too short, before a new segment begins behind the lost end of the
-// log. A later start would otherwise find only a gap, which is no loss in a compacted log. The true size is unknown,
-// so the label claims one more byte.
+// labelLostEnd durably records the lost end of the log in the label of the last segment, before a new segment begins.
+// A later start would otherwise find only a gap, which is no loss in a compacted log.
 func (r *recovery) labelLostEnd() error {
 	l, s := r.log, r.log.last()
 	if l.id == stream.Metadata || s.base == l.next {
 		return nil
 	}
-	if label, labelled := r.labels[s.base]; labelled {
-		s.label = label.Name()
-	}
-	size := int64(s.size) + 1
-	if err := r.writer.setLabel(l, s, size); err != nil {
+	label := s.labelAs(formats.LabelLost)
+	var err error
+	if label.Size, err = s.file.Size(); err != nil {
 		return err
 	}
-	if r.labels == nil {
-		r.labels = map[record.Offset]formats.Label{}
+	s.label = r.findings[s.base].Label.Name()
+	if err := r.writer.setLabel(l, s, label); err != nil {
+		return err
 	}
-	r.labels[s.base] = s.labelAs(size)
+	r.findings[s.base] = inventory.Finding{State: inventory.LostEnd, Label: label}
 	return r.writer.fs.SyncDir(l.folder)
 }
 
@@ -106,7 +86,7 @@ func (r *recovery) abortedTrustedBelow(bases []record.Offset) (record.Offset, er
 		if i+1 == len(bases) || bases[i+1] > r.point {
 			return base, nil
 		}
-		if _, labelled := r.labels[base]; labelled && !r.distrusts {
+		if r.findings[base].Label.Kind != formats.NoLabel && !r.distrusts {
 			r.writer.warn(Warning{Message: "a transaction index is missing or corrupt",
 				Path: r.log.folder + "/" + formats.TxnIndexName(base),
 				Hint: "the broker reads the whole log to rebuild it"})
@@ -119,10 +99,9 @@ func (r *recovery) abortedTrustedBelow(bases []record.Offset) (record.Offset, er
 // abortedIntact reports whether the transaction index of a segment has the entries of its label. Without a label, a
 // missing offset index is the only sign that the transaction index may have been removed too.
 func (r *recovery) abortedIntact(base record.Offset) (bool, error) {
-	label, labelled := r.labels[base]
-	if !labelled {
-		_, hasIndex := slices.BinarySearch(r.names, formats.IndexName(base))
-		return hasIndex, nil
+	label := r.findings[base].Label
+	if label.Kind == formats.NoLabel {
+		return hasName(r.names, formats.IndexName(base)), nil
 	}
 	if label.Aborted == 0 {
 		return true, nil
@@ -138,27 +117,48 @@ func (r *recovery) abortedIntact(base record.Offset) (bool, error) {
 	return stored.sum == label.Sum, err
 }
 
-// settleLabels leaves each recovered segment with its label, and removes all others. The label of a closed segment
-// keeps its size, so that every start finds the same damage until a repair has replaced the file.
+// settledLabel returns the label for the recovered segment i. A damaged segment keeps its size, so that every start
+// finds the same damage until a repair has replaced the file.
+func (r *recovery) settledLabel(i int) (label formats.Label, err error) {
+	s, found := &r.log.segs[i], r.findings[r.log.segs[i].base]
+	if s == r.log.last() {
+		return s.labelAs(formats.LabelActive), nil
+	}
+	if found.LosesGap() {
+		found.Label.Aborted, found.Label.Sum = s.txns.count, s.txns.sum
+		return found.Label, nil
+	}
+	label = s.closedLabel(r.log.segs[i+1].base)
+	if found.State == inventory.Intact {
+		label.Size = found.Label.Size
+	} else if len(s.lost) > 0 { // The segment's size omits corrupt batches at its end.
+		label.Size, err = s.file.Size()
+	}
+	return label, err
+}
+
+// settleLabels leaves each recovered segment with its label, and removes all others.
 func (r *recovery) settleLabels() error {
 	l, current := r.log, map[string]bool{}
 	for i := range l.segs {
-		s, size := &l.segs[i], int64(formats.ActiveSize)
-		label, labelled := r.labels[s.base]
-		if labelled {
-			s.label = label.Name()
-			current[s.label] = true
+		s, found := &l.segs[i], r.findings[l.segs[i].base].Label
+		s.label, s.compactions = found.Name(), found.Compactions
+		current[s.label] = true
+		label, err := r.settledLabel(i)
+		if err == nil {
+			err = r.writer.setLabel(l, s, label)
 		}
-		if s != l.last() {
-			size = max(int64(s.size), label.Size)
+		// A truncation was interrupted. If this label came back, later appends would look like an older file.
+		if err == nil && s == l.last() && found.Passes > 0 {
+			err = r.writer.fs.SyncDir(l.folder)
 		}
-		if err := r.writer.setLabel(l, s, size); err != nil {
+		if err != nil {
 			return err
 		}
 		current[s.label] = true
 	}
-	first := formats.Label{Base: firstClosed(l.segs), Size: formats.FirstSize}.Name()
-	if slices.Contains(r.names, first) {
+	first := formats.Label{Kind: formats.LabelFirst, Base: firstClosed(l.segs)}.Name()
+	if hasName(r.names, first) {
 		l.firstLabel = first
 	}
 	if err := r.writer.setFirstLabel(l, firstClosed(l.segs)); err != nil {

@@ -17,6 +17,8 @@ import (
 
 const rescanPrefix = "odradek-rescan-from-"
 
+func rescanName(from record.Offset) string { return rescanPrefix + strconv.FormatInt(int64(from), 10) }
+
 // rescanMarks has the files of one log that lower its recovery point.
 type rescanMarks struct {
 	storedPoint record.Offset // the recovery point of the checkpoint file
@@ -40,7 +42,7 @@ func (r *recovery) markForRescan(from record.Offset) error {
 	if r.rescan.needed != "" || from >= r.rescan.storedPoint {
 		return nil
 	}
-	r.rescan.needed = rescanPrefix + strconv.FormatInt(int64(from), 10)
+	r.rescan.needed = rescanName(from)
 	if err := touchDurably(r.writer.fs, r.log.folder, r.rescan.needed); !errors.Is(err, vfs.ErrNoSpace) {
 		return err
 	}

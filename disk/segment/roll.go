@@ -48,7 +48,7 @@ func (w *fileWriter) rollTo(l *logFiles, op *contract.DiskOp) error {
 			return err
 		}
 		l.indexUnsynced(s.base)
-		if err := w.setLabel(l, s, int64(s.size)); err != nil {
+		if err := w.setLabel(l, s, s.closedLabel(op.Base)); err != nil {
 			return err
 		}
 		if err := w.setFirstLabel(l, l.segs[0].base); err != nil {
@@ -66,7 +66,7 @@ func (w *fileWriter) rollTo(l *logFiles, op *contract.DiskOp) error {
 func (w *fileWriter) beginSegment(l *logFiles, base record.Offset) error {
 	name := formats.LogName(base)
 	if l.unsealed {
-		name = nextName(base)
+		name = formats.NextName(base)
 	}
 	file, err := w.fs.Create(l.folder + "/" + name)
 	if err != nil {

@@ -83,7 +83,7 @@ func (w *fileWriter) checkpoint(l *logFiles, op *contract.DiskOp) error {
 			return err
 		}
 		l.indexUnsynced(s.base)
-		if err := w.setLabel(l, s, formats.ActiveSize); err != nil {
+		if err := w.setLabel(l, s, s.labelAs(formats.LabelActive)); err != nil {
 			return err
 		}
 	}

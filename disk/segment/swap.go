@@ -44,6 +44,7 @@ type Swap struct {
 	folder string
 	file   replacementFile
 	old    []segment
+	label  formats.Label // of the new file
 	step   int
 	ended  bool
 	err    error
@@ -102,9 +103,21 @@ func (d *Dir) BeginSwap() *Swap {
 	if from == to || to == len(l.files.segs) {
 		s.err = fmt.Errorf("%s: the replacement file for segments %d to %d matches no closed segment", l.files.folder,
 			file.segment.base, file.last)
+	} else {
+		s.file.inherit(s.old)
+		s.label = s.file.segment.closedLabel(l.files.segs[to].base)
 	}
 	d.swap = s
 	return s
+}
+
+// inherit adds the compactions of the replaced segments to those that have produced the file.
+func (c *replacementFile) inherit(old []segment) {
+	all, earlier := &c.segment.compactions, int32(0)
+	for i := range old {
+		earlier, all.Purged = max(earlier, old[i].compactions.Passes), all.Purged || old[i].compactions.Purged
+	}
+	all.Passes += earlier
 }
 
 // replacedBy returns the range l.segs[from:to] of the segments that a file replaces.
@@ -150,7 +163,7 @@ func (s *Swap) next() error {
 	}
 	var err error
 	file := &s.file.segment
-	file.label, err = s.dir.replaceLabel(s.folder, "", file.labelAs(int64(file.size)).Name())
+	file.label, err = s.dir.replaceLabel(s.folder, "", s.label.Name())
 	if err != nil {
 		return err
 	}

@@ -19,15 +19,8 @@ import (
 // that begins while there is one promises what is before it only. So recovery takes such a file for a part of the log if what is before it goes up to it, and
 // else removes it, and no promise is broken. One log has one such file at a time.
 
-// nextSuffix ends the name of a segment's file that does not have its own name yet.
-const nextSuffix = formats.LogSuffix + ".next"
-
-func nextName(base record.Offset) string {
-	return formats.LogName(base) + strings.TrimPrefix(nextSuffix, formats.LogSuffix)
-}
-
 func parseNext(name string) (record.Offset, bool) {
-	digits, is := strings.CutSuffix(name, nextSuffix)
+	digits, is := strings.CutSuffix(name, formats.NextSuffix)
 	if !is {
 		return 0, false
 	}

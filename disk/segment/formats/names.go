@@ -15,6 +15,7 @@ import (
 const (
 	MetadataFile    = "partition.metadata"
 	LogSuffix       = ".log"
+	NextSuffix      = ".log.next" // a segment that has begun before its predecessor is durable
 	IndexSuffix     = ".index"
 	TimeIndexSuffix = ".timeindex"
 	TxnIndexSuffix  = ".txnindex"
@@ -67,6 +68,8 @@ func ParseFolder(name string) (topic string, partition int32, ok bool) {
 }
 
 func LogName(base record.Offset) string { return segmentFileName(base, LogSuffix) }
+
+func NextName(base record.Offset) string { return segmentFileName(base, NextSuffix) }
 
 func IndexName(base record.Offset) string { return segmentFileName(base, IndexSuffix) }
 

@@ -141,7 +141,7 @@ func (w *world) placeOf(x wound, base record.Offset) (isFirst bool, next record.
 			isFirst = false
 		}
 		label, ok := formats.ParseLabel(name)
-		hasLabel = hasLabel || ok && label.Base == base && label.Size != formats.ActiveSize
+		hasLabel = hasLabel || ok && label.Base == base && label.Kind != formats.LabelActive
 	}
 	return isFirst, next, hasLabel
 }

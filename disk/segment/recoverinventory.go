@@ -1,0 +1,172 @@
+package segment
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/disk/segment/batchscan"
+	"odradek/disk/segment/formats"
+	"odradek/disk/segment/internal/inventory"
+	"odradek/disk/vfs"
+)
+
+// This file gives package inventory what it needs to know of a partition directory, and makes the repairs.
+
+// recoveringFile is the name of the marker of a graceful shutdown until recovery has ended. While it exists, no
+// deletion of a segment has been interrupted, even if a start has.
+const recoveringFile = "odradek-recovering"
+
+// allowDeletions durably removes recoveringFile. Recovery must have recreated the missing segments of every log.
+func (d *Dir) allowDeletions() error {
+	if !d.deletionsFinished {
+		return nil
+	}
+	d.deletionsFinished = false
+	return errors.Join(d.removeIfExist(recoveringFile), d.fs.SyncDir(""))
+}
+
+// errOverlap means that a batch extends into the next segment, and no label says which of the two is wrong.
+var errOverlap = errors.New("two segments overlap")
+
+// checkedFolder is a partition directory that needs no more repairs.
+type checkedFolder struct {
+	Folder
+	names          []string
+	findings       map[record.Offset]inventory.Finding
+	overlapChecked bool // any overlap that remains is corruption
+}
+
+// checkAndRecover repairs a partition directory, and recovers its log.
+func (d *Dir) checkAndRecover(id stream.ID, folder Folder, names []string, scratch *Scratch) (*recovery, error) {
+	f, distrusts := checkedFolder{Folder: folder, names: names, overlapChecked: id == stream.Metadata}, false
+	for {
+		if id != stream.Metadata {
+			if err := d.repairFolder(&f); err != nil {
+				return nil, err
+			}
+		}
+		r, err := d.recoverLog(id, f, scratch, distrusts)
+		switch {
+		case errors.Is(err, errOverlap):
+			f.overlapChecked = true
+		case errors.Is(err, errState) && !distrusts:
+			distrusts = true
+		default:
+			return r, err
+		}
+		if f.names, err = d.fs.List(f.Name); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// repairFolder makes the repairs of inventory.Check until none remain.
+func (d *Dir) repairFolder(f *checkedFolder) error {
+	for {
+		plan, err := d.checkFolder(f)
+		if f.findings = plan.Findings; len(plan.Repairs) == 0 || err != nil {
+			return err
+		}
+		d.warnOfFindings(f.Name, &plan)
+		for _, repair := range plan.Repairs {
+			if err := d.makeRepair(f, repair); err != nil {
+				return err
+			}
+		}
+		if f.names, err = d.fs.List(f.Name); err != nil {
+			return err
+		}
+	}
+}
+
+func (d *Dir) checkFolder(f *checkedFolder) (_ inventory.Plan, failed error) {
+	read := map[record.Offset]inventory.Contents{}
+	plan := inventory.Check(inventory.Directory{Names: f.names, Start: f.start, DurableEnd: max(f.point, f.watermark),
+		DeletionsFinished: d.deletionsFinished, HasOverlap: f.overlapChecked,
+		Size: func(base record.Offset) (size int64) {
+			err := d.onFile(f.Name+"/"+formats.LogName(base), func(file vfs.File) (err error) {
+				size, err = file.Size()
+				return err
+			})
+			failed = cmp.Or(failed, err)
+			return size
+		},
+		Read: func(base record.Offset) inventory.Contents {
+			if _, isRead := read[base]; !isRead {
+				contents, err := d.readContents(f.Name+"/"+formats.LogName(base), base)
+				read[base], failed = contents, cmp.Or(failed, err)
+			}
+			return read[base]
+		}})
+	return plan, failed
+}
+
+// readContents verifies the batches of a segment up to the first corrupt one.
+func (d *Dir) readContents(path string, base record.Offset) (inventory.Contents, error) {
+	found := inventory.Contents{End: base, LastBase: base, PreviousEnd: base}
+	err := d.onFile(path, func(file vfs.File) error {
+		size, err := file.Size()
+		if err != nil {
+			return err
+		}
+		for sc := batchscan.New(file, path, size, batchscan.ReaderChunk); ; {
+			b, err := sc.Batch(found.Bytes)
+			if isIntact, err := there(err); !isIntact || b.BaseOffset < found.End {
+				return err
+			}
+			found = inventory.Contents{Bytes: found.Bytes + int64(b.Size), End: b.NextOffset(), LastBase: b.BaseOffset,
+				PreviousEnd: found.End}
+		}
+	})
+	return found, err
+}
+
+// makeRepair makes one repair durably.
+func (d *Dir) makeRepair(f *checkedFolder, repair inventory.Repair) (err error) {
+	switch path := f.Name + "/" + repair.Name; repair.Action {
+	case inventory.Create:
+		err = touch(d.fs, path)
+	case inventory.Remove:
+		err = d.fs.Remove(path)
+	case inventory.SetAside:
+		err = d.fs.Rename(path, path+asideSuffix)
+	case inventory.Revisit:
+		// Otherwise compaction could remove a tombstone without the revived values of its key. The core stores the
+		// lower offset only later, so the file must not survive a crash.
+		f.cleaned = min(f.cleaned, repair.Base)
+		err = errors.Join(d.removeIfExist(contract.CleanerCheckpoint), d.fs.SyncDir(""),
+			touch(d.fs, f.Name+"/"+rescanName(repair.Base)))
+	}
+	if err != nil {
+		return err
+	}
+	return d.fs.SyncDir(f.Name)
+}
+
+// findingWarnings has the states that recovery does not report as lost offsets, or not with their cause.
+var findingWarnings = map[inventory.State]Warning{
+	inventory.Merged: {Message: "segment files are left from an earlier copy of the directory",
+		Hint: "compaction has merged them into an intact segment, so the broker removes them"},
+	inventory.Surplus: {Message: "segment files overlap an earlier segment",
+		Hint: "the broker keeps them as *" + asideSuffix + " files, which you can delete if it reports no lost offsets"},
+	inventory.Older: {Message: "segment files were replaced by older ones",
+		Hint: "the broker uses their records, and reports the offsets that they lack as lost"},
+	inventory.Foreign: {Message: "segment files were replaced by older ones that may have deleted records",
+		Hint: "the broker keeps them as *" + asideSuffix + " files, and reports their offsets as lost"},
+}
+
+// warnOfFindings logs one warning for each such state in a plan.
+func (d *Dir) warnOfFindings(folder string, plan *inventory.Plan) {
+	var reported []inventory.State
+	for _, repair := range plan.Repairs {
+		state := plan.Findings[repair.Base].State
+		if w, ok := findingWarnings[state]; ok && !slices.Contains(reported, state) {
+			w.Path, reported = folder+"/"+formats.LogName(repair.Base), append(reported, state)
+			d.warn(w)
+		}
+	}
+}
