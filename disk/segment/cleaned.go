@@ -203,6 +203,9 @@ func (c *Cleaning) endFile() error {
 	if err := errors.Join(c.write(), s.file.SyncData()); err != nil {
 		return err
 	}
+	if err := s.checkInPlace(c.folder + "/" + formats.LogName(s.base) + formats.CleanedSuffix); err != nil {
+		return err
+	}
 	s.index.addTime(s.maxTS, s.maxAt)
 	s.index.files = &indexFiles{}
 	for _, f := range []struct {

@@ -9,6 +9,7 @@ import (
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
+	"odradek/disk/segment/tail"
 	"odradek/disk/vfs"
 )
 
@@ -32,35 +33,42 @@ func (d *Dir) AppendStreams(ids []stream.ID) []stream.ID {
 	return ids
 }
 
-// CheckSegments takes the log directory offline if the active segment of one of the logs is displaced. It skips
-// logs that are not in this log directory.
+// CheckSegments restores the displaced active segments of the logs, and takes the log directory offline unless they
+// were merely removed. It skips logs that are not in this log directory.
 func (d *Dir) CheckSegments(ids []stream.ID, events []contract.Event) []contract.Event {
 	for _, id := range ids {
-		if l := d.logs[id]; l != nil && d.fenced == nil && l.displaced() {
-			events = d.fence(id, d.change(l, (*fileWriter).failDisplaced), events)
+		l := d.logs[id]
+		if l == nil || d.fenced != nil || !l.displaced() {
+			continue
+		}
+		if err := d.change(l, (*fileWriter).checkSegment); err != nil {
+			events = d.fence(id, err, events)
 		}
 	}
 	return events
 }
 
-// checkSegment returns an error if the active segment of a log is displaced.
+// checkSegment restores the active segment of a log if it is displaced. The log continues if the file was only removed,
+// which a cleanup of empty files does to a segment whose batches are all in its tail. After an error, the log directory
+// goes offline, which closes the last file descriptors, so takeOver then restores the segments of the other logs.
 func (w *fileWriter) checkSegment(l *logFiles) error {
 	if !l.displaced() {
 		return nil
 	}
-	return w.failDisplaced(l)
-}
-
-// failDisplaced returns the error for a displaced segment. The log directory then goes offline, which closes the last
-// file descriptors. So failDisplaced first restores the segment, and takeOver restores those of the other logs.
-func (w *fileWriter) failDisplaced(l *logFiles) error {
-	outcome := "the broker restored the segment from its open file handle: restart the node"
-	if err := w.restoreSegment(l); err != nil {
+	path, outcome := l.path(l.last().base), "the broker restored the segment from its open file handle"
+	wasReplaced, err := w.restoreSegment(l)
+	switch {
+	case err != nil:
 		outcome = fmt.Sprintf("the broker could not restore the segment (%v): restart the node, which then copies "+
 			"the partition from another replica or reports it as corrupt", err)
+	case wasReplaced:
+		outcome += ": restart the node"
+	default:
+		w.warn(Warning{Message: "another process removed or replaced an active segment", Path: path, Hint: outcome})
+		return nil
 	}
 	w.changes.displaced = true
-	return fmt.Errorf("another process removed or replaced the active segment %s; %s", l.path(l.last().base), outcome)
+	return fmt.Errorf("another process removed or replaced the active segment %s; %s", path, outcome)
 }
 
 // restoreOthers restores the displaced segments of all logs but one. Detached logs follow when their tasks end.
@@ -79,7 +87,7 @@ func (d *Dir) restoreIfDisplaced(l *Log) {
 	}
 	w := Warning{Message: "another process removed or replaced an active segment",
 		Path: l.files.path(l.files.last().base), Hint: "the broker restored the segment from its open file handle"}
-	if err := d.change(l, (*fileWriter).restoreSegment); err != nil {
+	if _, err := d.restoreSegment(&l.files); err != nil {
 		w.Hint = "the broker could not restore the segment: " + err.Error()
 	}
 	d.warn(w)
@@ -92,35 +100,65 @@ func (l *logFiles) displaced() bool {
 	return s != nil && displaced(s.file, int64(s.size))
 }
 
-// restoreSegment durably copies the open file of an active segment to its path. If another file has that path,
-// restoreSegment renames that file.
-func (w *fileWriter) restoreSegment(l *logFiles) error {
-	if id, err := w.streamIn(l.folder, l.id.Partition); err != nil || id != l.id {
-		return errors.Join(fmt.Errorf("the directory %s no longer exists or belongs to another topic", l.folder), err)
+// restoreSegment durably copies the open file of an active segment to its path, and continues in the copy. If another
+// file has that path, restoreSegment renames that file.
+func (d *dirFiles) restoreSegment(l *logFiles) (wasReplaced bool, err error) {
+	if id, err := d.streamIn(l.folder, l.id.Partition); err != nil || id != l.id {
+		return false, errors.Join(
+			fmt.Errorf("the directory %s no longer exists or belongs to another topic", l.folder), err)
 	}
-	s := l.last()
-	path := l.path(s.base)
-	file, err := w.createNew(path + formats.TmpSuffix)
+	s, path := l.last(), l.path(l.last().base)
+	file := tail.Wrap(s.file)
+	err = file.Replace(func(old vfs.File) (restored vfs.File, err error) {
+		_, stored := file.Stored(0, int64(s.size))
+		err = retryIfRemoved(func() error {
+			if restored, err = d.duplicate(old, stored, path+formats.TmpSuffix); err != nil {
+				return err
+			}
+			if err = d.fs.Rename(path, path+replacedSuffix); err == nil {
+				wasReplaced = true
+			}
+			if err = unlessMissing(err); err == nil {
+				err = d.fs.Rename(path+formats.TmpSuffix, path)
+			}
+			if err != nil {
+				_ = restored.Close() // Nothing depends on it.
+			}
+			return err
+		})
+		return restored, err
+	})
 	if err != nil {
-		return err
+		return wasReplaced, err
 	}
-	buf := make([]byte, min(int64(s.size), batchscan.RecoverChunk))
-	for at := int64(0); at < int64(s.size) && err == nil; at += int64(len(buf)) {
-		buf = buf[:min(int64(len(buf)), int64(s.size)-at)]
-		if err = vfs.ReadConfirmed(s.file, buf, at); err == nil {
+	if _, err := file.Drain(); err != nil {
+		return wasReplaced, err
+	}
+	return wasReplaced, d.fs.SyncDir(l.folder)
+}
+
+// duplicate returns a synced copy of a file, which must have at least a number of bytes.
+func (d *dirFiles) duplicate(old vfs.File, least int64, path string) (vfs.File, error) {
+	size, err := old.Size()
+	if err != nil && (least > 0 || !errors.Is(err, vfs.ErrNotExist)) { // An empty file needs no descriptor.
+		return nil, err
+	}
+	file, err := d.createNew(path)
+	if err != nil {
+		return nil, err
+	}
+	size = max(size, least)
+	buf := make([]byte, min(size, batchscan.RecoverChunk))
+	for at := int64(0); at < size && err == nil; at += int64(len(buf)) {
+		buf = buf[:min(int64(len(buf)), size-at)]
+		if err = vfs.ReadConfirmed(old, buf, at); err == nil {
 			err = writeWhole(file, buf, at)
 		}
 	}
-	if err := errors.Join(err, file.SyncData(), file.Close()); err != nil {
-		return err
+	if err = errors.Join(err, file.SyncData()); err != nil {
+		return nil, errors.Join(err, file.Close())
 	}
-	if err := w.fs.Rename(path, path+replacedSuffix); err != nil && !errors.Is(err, vfs.ErrNotExist) {
-		return err
-	}
-	if err := w.fs.Rename(path+formats.TmpSuffix, path); err != nil {
-		return err
-	}
-	return w.fs.SyncDir(l.folder)
+	return file, nil
 }
 
 // CheckJournal replaces the journal if its file or its hard link has been removed. It syncs the logs that depend on the

@@ -264,13 +264,12 @@ func (d *dirFiles) removeFolder(folder string) error {
 		return err
 	}
 	for _, name := range names {
-		err := d.fs.Remove(folder + "/" + name)
-		wasRenamed := isStartFile(name) && errors.Is(err, vfs.ErrNotExist) // The next start removes it.
-		if err != nil && !errors.Is(err, vfs.ErrExist) && !wasRenamed {
+		// A cleanup job may remove the file first. The next start removes a start file that was renamed meanwhile.
+		if err := d.removeIfExist(folder + "/" + name); err != nil && !errors.Is(err, vfs.ErrExist) {
 			return err
 		}
 	}
-	if err := d.fs.Remove(folder); err != nil && !errors.Is(err, vfs.ErrExist) {
+	if err := d.removeIfExist(folder); err != nil && !errors.Is(err, vfs.ErrExist) {
 		return err
 	}
 	return d.fs.SyncDir("")

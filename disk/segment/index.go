@@ -101,6 +101,8 @@ type indexFile struct {
 	most    int         // likewise: up to so many bytes they stay there; 0: heapIndex
 
 	private vfs.PrivateMapping // the mapping, if stores to it do not reach the file; written then applies too
+
+	removed bool // another process has removed the mapped file, so only the mapping has all entries
 }
 
 // add tells the index of the next batch, which starts at pos and ends at last. Of all batches up to it maxTS is the largest timestamp, and maxAt the
@@ -266,7 +268,7 @@ func (d *dirFiles) claim(f *indexFile, path string, entries *[]byte, more int, r
 	if end <= f.claimed {
 		return nil
 	}
-	err := d.onFile(path, func(file vfs.File) error {
+	err := d.onIndex(f, path, func(file vfs.File) error {
 		if err := writeWhole(file, make([]byte, end-f.claimed), f.claimed); err != nil || f.isShared() {
 			return err
 		}
@@ -320,7 +322,7 @@ func (w *fileWriter) closeIndex(l *logFiles, s *segment) error {
 	x.files.offsets.releaseAll()
 	x.files.times.releaseAll()
 	if x.files.offsets.mapping != nil {
-		if err := w.onFile(l.folder+"/"+formats.IndexName(x.base),
+		if err := w.onIndex(&x.files.offsets, l.folder+"/"+formats.IndexName(x.base),
 			func(file vfs.File) error { return file.Truncate(int64(len(x.offsets))) }); err != nil {
 			return err
 		}
@@ -328,7 +330,7 @@ func (w *fileWriter) closeIndex(l *logFiles, s *segment) error {
 	if x.files.times.mapping == nil {
 		return nil
 	}
-	return w.onFile(l.folder+"/"+formats.TimeIndexName(x.base),
+	return w.onIndex(&x.files.times, l.folder+"/"+formats.TimeIndexName(x.base),
 		func(file vfs.File) error { return file.Truncate(int64(len(x.times))) })
 }
 

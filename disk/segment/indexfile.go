@@ -66,7 +66,7 @@ func (d *dirFiles) regrow(f, was *indexFile, path string, entries *[]byte, room 
 
 // mapFrom moves the entries of a segment that grows from the heap into their file, with room behind them, if they can be mapped.
 func (d *dirFiles) mapFrom(f *indexFile, path string, entries *[]byte, room int64) (ok bool, err error) {
-	err = d.onFile(path, func(file vfs.File) error {
+	err = d.onIndex(f, path, func(file vfs.File) error {
 		if err := f.write(file, *entries); err != nil {
 			return err
 		}
@@ -105,7 +105,7 @@ func (f *indexFile) write(file vfs.File, entries []byte) error {
 func (d *dirFiles) writeIndex(folder string, s *segment) error {
 	x := &s.index
 	if f := &x.files.offsets; !f.isShared() && f.written < len(x.offsets) {
-		if err := d.onFile(folder+"/"+formats.IndexName(s.base),
+		if err := d.onIndex(f, folder+"/"+formats.IndexName(s.base),
 			func(file vfs.File) error { return f.write(file, x.offsets) }); err != nil {
 			return err
 		}
@@ -114,7 +114,7 @@ func (d *dirFiles) writeIndex(folder string, s *segment) error {
 	if f.isShared() || f.written == len(x.times) {
 		return nil
 	}
-	return d.onFile(folder+"/"+formats.TimeIndexName(s.base),
+	return d.onIndex(f, folder+"/"+formats.TimeIndexName(s.base),
 		func(file vfs.File) error { return f.write(file, x.times) })
 }
 
@@ -248,7 +248,7 @@ func (f *indexFile) mapIn(file vfs.File, size int64, entries *[]byte) error {
 func (d *dirFiles) createNew(path string) (vfs.File, error) {
 	file, err := d.fs.Create(path)
 	if errors.Is(err, vfs.ErrExist) {
-		if err := d.fs.Remove(path); err != nil {
+		if err := d.removeIfExist(path); err != nil {
 			return nil, err
 		}
 		return d.fs.Create(path)

@@ -41,7 +41,7 @@ func (f *indexFile) touchClaimed(entries []byte) {
 
 // releaseAll frees the private pages of an index that gets no more entries. The file must have all of them.
 func (f *indexFile) releaseAll() {
-	if f.private != nil {
+	if f.private != nil && !f.removed {
 		f.private.Release(int64(len(f.private.Bytes())))
 	}
 }

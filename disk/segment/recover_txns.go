@@ -3,7 +3,6 @@ package segment
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"odradek/core/producer"
 	"odradek/core/record"
@@ -38,7 +37,7 @@ func (r *recovery) applyBatch(b *record.Batch) {
 func (r *recovery) openAborted(names []string, next record.Offset) error {
 	s := r.log.last()
 	name := formats.TxnIndexName(s.base)
-	if s.base >= r.from || !slices.Contains(names, name) {
+	if s.base >= r.from || !hasName(names, name) {
 		return nil
 	}
 	file, err := r.writer.fs.Open(r.log.folder + "/" + name)
@@ -91,7 +90,7 @@ func (r *recovery) writeAborted(i int, names []string) error {
 	r.aborted = nil
 	fs, name := r.writer.fs, formats.TxnIndexName(s.base)
 	path := l.folder + "/" + name
-	if s.txns.file == nil && slices.Contains(names, name) {
+	if s.txns.file == nil && hasName(names, name) {
 		if len(list) == 0 {
 			l.names = true
 			return fs.Remove(path)

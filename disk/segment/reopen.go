@@ -191,7 +191,7 @@ func (w *fileWriter) cutEpochs(l *logFiles, to record.Offset) error {
 		if err := w.replaceEpochs(l, entries); err != nil {
 			return err
 		}
-		if err := syncPath(w.fs, l.folder+"/"+formats.EpochsFile); err != nil {
+		if err := syncDerived(w.fs, l.folder+"/"+formats.EpochsFile); err != nil {
 			return err
 		}
 		l.forgetUnsynced(func(name string) bool { return name == formats.EpochsFile })

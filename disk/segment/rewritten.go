@@ -69,6 +69,9 @@ func (r *segmentCopy) add(batches []byte) error {
 // end writes the indexes and syncs them together with the batches and the files named in more. It does not sync the
 // directory. sealed means that nothing more will be appended.
 func (r *segmentCopy) end(source *segment, sealed bool, more ...string) error {
+	if err := r.checkInPlace(r.pathOf(formats.LogName(r.base))); err != nil {
+		return err
+	}
 	if r.limit = nil; sealed {
 		r.index.addTime(r.maxTS, r.maxAt)
 	}

@@ -235,7 +235,7 @@ func (r *Round) Step(i int) bool {
 	case s.file != nil:
 		s.err = s.file.SyncData()
 	case s.path != "":
-		s.err = syncPath(r.fs, s.path)
+		s.err = syncDerived(r.fs, s.path)
 	default:
 		s.err = r.fs.SyncDir(s.folder)
 	}
@@ -317,6 +317,9 @@ func (d *Dir) EndSync(r *Round, events []contract.Event) []contract.Event {
 // afterSync changes the files that had to wait for a log's sync.
 func (s *roundStream) afterSync(w *fileWriter, l *logFiles) error {
 	if s.seals {
+		if err := w.checkSegment(l); err != nil {
+			return err
+		}
 		base := l.last().base
 		if err := w.fs.Rename(l.path(base), l.folder+"/"+formats.LogName(base)); err != nil {
 			return err

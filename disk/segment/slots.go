@@ -77,10 +77,12 @@ func (d *dirFiles) storeFile(s contract.Store) error {
 	if err := d.fs.Remove(name + formats.TmpSuffix); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return err
 	}
-	if err := d.writeMetadata(name+formats.TmpSuffix, s.Bytes); err != nil {
-		return err
-	}
-	if err := d.fs.Rename(name+formats.TmpSuffix, name); err != nil {
+	if err := retryIfRemoved(func() error {
+		if err := d.writeMetadata(name+formats.TmpSuffix, s.Bytes); err != nil {
+			return err
+		}
+		return d.fs.Rename(name+formats.TmpSuffix, name)
+	}); err != nil {
 		return err
 	}
 	return d.fs.SyncDir(folder)

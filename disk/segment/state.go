@@ -50,6 +50,10 @@ func (w *fileWriter) replaceWith(l *logFiles, name string, text []byte, sync boo
 
 // replaceFile writes a temporary file, optionally syncs it, and renames it to path. It does not sync the directory.
 func (d *dirFiles) replaceFile(path string, text []byte, sync bool) error {
+	return retryIfRemoved(func() error { return d.writeAndRename(path, text, sync) })
+}
+
+func (d *dirFiles) writeAndRename(path string, text []byte, sync bool) error {
 	file, err := d.createNew(path + formats.TmpSuffix)
 	if err != nil {
 		return err

@@ -199,8 +199,12 @@ func (s *Swap) ID() stream.ID { return s.log.ID() }
 // renameAll changes the suffix of the files and syncs the directory. The .log file is renamed last, because the step
 // has no effect on recovery while that file has its old name.
 func (d *Dir) renameAll(dir string, names []string, from, to string) error {
-	for _, name := range names {
-		if err := d.fs.Rename(dir+"/"+name+from, dir+"/"+name+to); err != nil {
+	for i, name := range names {
+		err := d.fs.Rename(dir+"/"+name+from, dir+"/"+name+to)
+		if isIndex := i < len(names)-1; isIndex {
+			err = unlessMissing(err) // The next start rebuilds an index that a cleanup job has removed.
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -243,7 +247,7 @@ func (w *fileWriter) dropCleaned(l *logFiles) error {
 	}
 	for _, name := range names {
 		if strings.HasSuffix(name, formats.CleanedSuffix) && !strings.HasSuffix(name, repairSuffix) {
-			if err := w.fs.Remove(l.folder + "/" + name); err != nil {
+			if err := w.removeIfExist(l.folder + "/" + name); err != nil {
 				return err
 			}
 		}

@@ -6,11 +6,13 @@
 package tail
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"odradek/disk/vfs"
 )
@@ -18,12 +20,14 @@ import (
 // File is a file whose last bytes may be only in memory. Append, WriteAt and Truncate must not run concurrently with
 // each other. All other methods may run at any time.
 type File struct {
-	under vfs.File
+	current  atomic.Pointer[vfs.File] // see under
+	replaced []vfs.File               // by Replace. Readers may use them until Close. Guarded by writing
 
 	// The locks, in the order in which they are taken. Append needs only mu, which is never held during a system call.
-	writing sync.Mutex   // held while the tail is written, or loses pages
-	reading sync.RWMutex // held for reading while pages are read, and for writing while they are released
-	mu      sync.Mutex
+	bypassing sync.RWMutex // held for reading by WriteAt, and for writing by Replace
+	writing   sync.Mutex   // held while the tail is written, or loses pages
+	reading   sync.RWMutex // held for reading while pages are read, and for writing while they are released
+	mu        sync.Mutex
 
 	tail span
 	// failure is the error of a write of the tail. All later syncs fail too. The tail stays readable until Close,
@@ -44,7 +48,25 @@ func Wrap(file vfs.File) *File {
 	if f, ok := file.(*File); ok {
 		return f
 	}
-	return &File{under: file}
+	f := new(File)
+	f.current.Store(&file)
+	return f
+}
+
+// under returns the wrapped file.
+func (f *File) under() vfs.File { return *f.current.Load() }
+
+// Replace continues in the copy that duplicate makes of the wrapped file. All writes wait meanwhile.
+func (f *File) Replace(duplicate func(old vfs.File) (vfs.File, error)) error {
+	f.bypassing.Lock()
+	defer f.bypassing.Unlock()
+	f.writing.Lock()
+	defer f.writing.Unlock()
+	file, err := duplicate(f.under())
+	if err == nil {
+		f.replaced = append(f.replaced, *f.current.Swap(&file))
+	}
+	return err
 }
 
 // Append copies bufs to the tail, at the position that follows the previous Append or the data of the file. It returns
@@ -136,7 +158,7 @@ func (f *File) ReadAt(p []byte, at int64) (int, error) {
 	}
 	f.reading.RUnlock()
 	if inFile > 0 || len(p) == 0 {
-		if read, err := f.under.ReadAt(p[:inFile], at); read < inFile || inFile == len(p) {
+		if read, err := f.under().ReadAt(p[:inFile], at); read < inFile || inFile == len(p) {
 			return read, err
 		}
 	}
@@ -157,7 +179,7 @@ func (f *File) ReadTail(p []byte, at int64) bool {
 // Stored implements vfs.Buffered.
 func (f *File) Stored(at, length int64) (vfs.File, int64) {
 	t, _ := f.snapshot()
-	return f.under, min(max(t.written()-at, 0), length)
+	return f.under(), min(max(t.written()-at, 0), length)
 }
 
 // Lend implements vfs.Buffered.
@@ -175,9 +197,10 @@ func (f *File) Lend(at, length int64, use func(bufs [][]byte)) bool {
 // Drain implements vfs.Buffered.
 func (f *File) Drain() (vfs.File, error) {
 	if t, err := f.snapshot(); len(t.pages) == 0 {
-		return f.under, err
+		return f.under(), err
 	}
-	return f.under, f.WriteOut(Write{UpTo: math.MaxInt64})
+	err := f.WriteOut(Write{UpTo: math.MaxInt64})
+	return f.under(), err
 }
 
 // Write describes a write of a tail to its file.
@@ -208,7 +231,7 @@ func (f *File) writeOut(w Write) error {
 	if w.Room > t.start {
 		_ = f.Allocate(t.start, w.Room-t.start) // only the speed depends on it
 	}
-	n, err := f.under.WriteAt(t.pieces(t.start, end), t.start)
+	n, err := f.under().WriteAt(t.pieces(t.start, end), t.start)
 	if err == nil && n != end-t.start {
 		err = fmt.Errorf("short write at byte %d, %d of %d bytes written: %w", t.start, n, end-t.start, vfs.ErrIO)
 	}
@@ -258,10 +281,12 @@ func (f *File) fail(err error) {
 
 // WriteAt writes the tail, and then bufs.
 func (f *File) WriteAt(bufs [][]byte, at int64) (int64, error) {
+	f.bypassing.RLock()
+	defer f.bypassing.RUnlock()
 	if _, err := f.Drain(); err != nil {
 		return 0, err
 	}
-	return f.under.WriteAt(bufs, at)
+	return f.under().WriteAt(bufs, at)
 }
 
 // SyncData writes the tail and syncs the file.
@@ -269,7 +294,7 @@ func (f *File) SyncData() error {
 	if _, err := f.Drain(); err != nil {
 		return err
 	}
-	return f.under.SyncData()
+	return f.under().SyncData()
 }
 
 // Truncate writes the part of the tail that remains, drops the rest, and sets the file's length.
@@ -280,13 +305,13 @@ func (f *File) Truncate(size int64) error {
 		return err
 	}
 	f.discard()
-	return f.under.Truncate(size)
+	return f.under().Truncate(size)
 }
 
 // Size returns the length of the file including its tail.
 func (f *File) Size() (int64, error) {
 	t, _ := f.snapshot()
-	size, err := f.under.Size()
+	size, err := f.under().Size()
 	if len(t.pages) > 0 {
 		size = max(size, t.end)
 	}
@@ -298,5 +323,9 @@ func (f *File) Close() error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
 	f.discard()
-	return f.under.Close()
+	err := f.under().Close()
+	for _, old := range f.replaced {
+		err = errors.Join(err, old.Close())
+	}
+	return err
 }

@@ -19,17 +19,17 @@ func (f *File) Map(int64) (vfs.Mapping, error) { return nil, errors.ErrUnsupport
 
 // Displaced implements vfs.Tracked. It does not expect the underlying file to have the tail.
 func (f *File) Displaced(size int64) bool {
-	tracked, ok := f.under.(vfs.Tracked)
+	tracked, ok := f.under().(vfs.Tracked)
 	_, stored := f.Stored(0, size)
 	return ok && tracked.Displaced(stored)
 }
 
 // Reconcile implements vfs.Reconciler.
-func (f *File) Reconcile(from int64) (vfs.Reconciled, error) { return vfs.Reconcile(f.under, from) }
+func (f *File) Reconcile(from int64) (vfs.Reconciled, error) { return vfs.Reconcile(f.under(), from) }
 
 // Modified implements vfs.Dated. It returns 0 if the underlying file has no such time.
 func (f *File) Modified() (int64, error) {
-	if dated, ok := f.under.(vfs.Dated); ok {
+	if dated, ok := f.under().(vfs.Dated); ok {
 		return dated.Modified()
 	}
 	return 0, nil
@@ -37,7 +37,7 @@ func (f *File) Modified() (int64, error) {
 
 // Links implements vfs.Linked.
 func (f *File) Links() (int, error) {
-	if linked, ok := f.under.(vfs.Linked); ok {
+	if linked, ok := f.under().(vfs.Linked); ok {
 		return linked.Links()
 	}
 	return 0, errors.ErrUnsupported
@@ -45,7 +45,7 @@ func (f *File) Links() (int, error) {
 
 // Allocate implements vfs.Allocator.
 func (f *File) Allocate(at, length int64) error {
-	if allocator, ok := f.under.(vfs.Allocator); ok {
+	if allocator, ok := f.under().(vfs.Allocator); ok {
 		return allocator.Allocate(at, length)
 	}
 	return errors.ErrUnsupported
@@ -53,7 +53,7 @@ func (f *File) Allocate(at, length int64) error {
 
 // Flush implements vfs.Flusher.
 func (f *File) Flush(at, length int64) error {
-	if flusher, ok := f.under.(vfs.Flusher); ok {
+	if flusher, ok := f.under().(vfs.Flusher); ok {
 		return flusher.Flush(at, length)
 	}
 	return nil
@@ -61,7 +61,7 @@ func (f *File) Flush(at, length int64) error {
 
 // Hasten implements vfs.Hastener.
 func (f *File) Hasten(at, length int64) {
-	if hastener, ok := f.under.(vfs.Hastener); ok {
+	if hastener, ok := f.under().(vfs.Hastener); ok {
 		hastener.Hasten(at, length)
 	}
 }
