@@ -39,8 +39,8 @@ func TestJournalDisplacedWhileRunning(t *testing.T) {
 	}
 }
 
-// Each kind of check takes the log directory offline if an active segment is displaced. The segment's records survive
-// if the partition directory still exists.
+// Each kind of check restores a displaced active segment if the partition directory still exists. It takes the log
+// directory offline unless the segment was merely removed.
 func TestSegmentDisplacedWhileRunning(t *testing.T) {
 	op := func(kind contract.DiskKind) func(*Dir) []contract.Event {
 		return func(d *Dir) []contract.Event {
@@ -71,7 +71,16 @@ func TestSegmentDisplacedWhileRunning(t *testing.T) {
 				d.sh(command)
 				appendRound(d.Dir, 3, 1, "a", "b") // acknowledged before the check
 				events := run(d.Dir)
-				if len(events) != 1 || events[0].Kind != contract.EvIOFailed ||
+				want := want
+				if onlyRemoved := want > 0 && !strings.Contains(command, "cp"); onlyRemoved {
+					d.wantWarning("removed or replaced an active segment")
+					appendRound(d.Dir, 4, 1, "a")
+					d.CheckSegments(d.AppendStreams(nil), nil)
+					d.sh("rm -rf odradek-journal*") // The restored file itself must get the records.
+					d.CheckJournal(nil)
+					check(t, d.Err())
+					want++
+				} else if len(events) != 1 || events[0].Kind != contract.EvIOFailed ||
 					strings.Contains(events[0].Reason, "restored the segment") != (want > 0) {
 					t.Fatalf("the check returns %+v", events)
 				}

@@ -274,10 +274,7 @@ func unlessMissing(err error) error {
 }
 
 func (d *dirFiles) removeIndexes(folder string, s *segment) error {
-	names := []string{formats.IndexName(s.base), formats.TimeIndexName(s.base)}
-	if s.txns.file != nil {
-		names = append(names, formats.TxnIndexName(s.base))
-	}
+	names := s.indexNames()
 	if s.label != "" {
 		names = append(names, s.label)
 	}

@@ -2,6 +2,7 @@ package segment
 
 import (
 	"slices"
+	"sort"
 
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -122,6 +123,15 @@ func (l *logFiles) last() *segment {
 		return nil
 	}
 	return &l.segs[len(l.segs)-1]
+}
+
+// segmentAt returns the segment that begins at an offset, or nil.
+func (l *logFiles) segmentAt(base record.Offset) *segment {
+	i := sort.Search(len(l.segs), func(i int) bool { return l.segs[i].base >= base })
+	if i == len(l.segs) || l.segs[i].base != base {
+		return nil
+	}
+	return &l.segs[i]
 }
 
 func (l *logFiles) markDirty(f vfs.File) {

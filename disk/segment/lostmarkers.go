@@ -191,9 +191,10 @@ func (r *recovery) previouslyAborted() (list []stream.AbortedTxn, err error) {
 
 // nextSnapshot returns the first valid producer snapshot at or after an offset, and its own offset or NoOffset.
 func (r *recovery) nextSnapshot(from record.Offset) ([]producer.Entry, record.Offset, error) {
-	for _, name := range r.names { // sorted
+	first, _ := slices.BinarySearch(r.names, formats.SnapshotName(from))
+	for _, name := range r.names[first:] {
 		at, ok := formats.ParseSnapshotName(name)
-		if !ok || at < from {
+		if !ok {
 			continue
 		}
 		text, err := readSmall(r.writer.fs, r.log.folder+"/"+name, false)

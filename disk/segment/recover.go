@@ -121,7 +121,7 @@ type recovery struct {
 	cut       int64
 	lost      []contract.OffsetRange
 	closes    bool              // the last segment is corrupt, so the log continues in a new one
-	renewed   []record.Offset   // snapshots of producers that recovery wrote
+	renewed   []record.Offset   // snapshots of producers that recovery wrote, ascending
 	first     record.UnixMillis // of the last segment's first batch
 	scratch   *Scratch
 }
@@ -462,7 +462,7 @@ func (r *recovery) settleIndexes(names []string) error {
 			}
 		}
 		if !durable {
-			l.indexUnsynced(s.base)
+			l.unsynced = append(l.unsynced, s.indexNames()...)
 		}
 	}
 	return nil
@@ -542,17 +542,15 @@ func (r *recovery) dropStrayState(names []string) error {
 		}
 		l.snapshots = append(l.snapshots, at)
 		// A truncation can lower the recovery point to an offset whose snapshot only a later roll writes, unsynced.
-		mayBeOfRoll := !r.clean && slices.ContainsFunc(l.segs, func(s segment) bool { return s.base == at })
-		if (at > r.point || at != r.from || mayBeOfRoll) && !slices.Contains(l.unsynced, name) {
+		mayBeOfRoll := !r.clean && l.segmentAt(at) != nil
+		_, isMarked := slices.BinarySearch(r.renewed, at)
+		if (at > r.point || at != r.from || mayBeOfRoll) && !isMarked {
 			l.unsynced = append(l.unsynced, name)
 		}
 	}
-	for _, at := range r.renewed {
-		if !slices.Contains(l.snapshots, at) {
-			l.snapshots = append(l.snapshots, at)
-		}
-	}
+	l.snapshots = append(l.snapshots, r.renewed...)
 	slices.Sort(l.snapshots)
+	l.snapshots = slices.Compact(l.snapshots)
 	newest := record.NoOffset
 	for _, at := range l.snapshots {
 		if at <= l.next {
@@ -560,7 +558,7 @@ func (r *recovery) dropStrayState(names []string) error {
 		}
 	}
 	return r.writer.dropSnapshots(l, func(at record.Offset) bool {
-		return at > l.next || at != newest && at != r.from && !slices.ContainsFunc(l.segs, func(s segment) bool { return s.base == at })
+		return at > l.next || at != newest && at != r.from && l.segmentAt(at) == nil
 	})
 }
 

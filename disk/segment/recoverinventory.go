@@ -134,12 +134,13 @@ func (d *Dir) makeRepair(f *checkedFolder, repair inventory.Repair) (err error) 
 		err = d.fs.Remove(path)
 	case inventory.SetAside:
 		err = d.fs.Rename(path, path+asideSuffix)
-	case inventory.Revisit:
+	case inventory.Rescan:
+		err = touch(d.fs, f.Name+"/"+rescanName(repair.Base))
+	case inventory.Recompact:
 		// Otherwise compaction could remove a tombstone without the revived values of its key. The core stores the
 		// lower offset only later, so the file must not survive a crash.
 		f.cleaned = min(f.cleaned, repair.Base)
-		err = errors.Join(d.removeIfExist(contract.CleanerCheckpoint), d.fs.SyncDir(""),
-			touch(d.fs, f.Name+"/"+rescanName(repair.Base)))
+		return errors.Join(d.removeIfExist(contract.CleanerCheckpoint), d.fs.SyncDir(""))
 	}
 	if err != nil {
 		return err

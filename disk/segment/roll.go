@@ -47,7 +47,7 @@ func (w *fileWriter) rollTo(l *logFiles, op *contract.DiskOp) error {
 		if err := w.closeIndex(l, s); err != nil {
 			return err
 		}
-		l.indexUnsynced(s.base)
+		l.indexUnsynced(s)
 		if err := w.setLabel(l, s, s.closedLabel(op.Base)); err != nil {
 			return err
 		}

@@ -1,7 +1,6 @@
 package segment
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
@@ -86,7 +85,7 @@ func (w *fileWriter) checkpoint(l *logFiles, op *contract.DiskOp) error {
 		} else if err := w.writeIndex(l.folder, s); err != nil {
 			return err
 		}
-		l.indexUnsynced(s.base)
+		l.indexUnsynced(s)
 		if err := w.setLabel(l, s, s.labelAs(formats.LabelActive)); err != nil {
 			return err
 		}
@@ -95,12 +94,8 @@ func (w *fileWriter) checkpoint(l *logFiles, op *contract.DiskOp) error {
 }
 
 // indexUnsynced notes that the next checkpoint must sync a segment's index files.
-func (l *logFiles) indexUnsynced(base record.Offset) {
-	names := []string{formats.IndexName(base), formats.TimeIndexName(base)}
-	if i := slices.IndexFunc(l.segs, func(s segment) bool { return s.base == base }); i >= 0 && l.segs[i].txns.file != nil {
-		names = append(names, formats.TxnIndexName(base))
-	}
-	for _, name := range names {
+func (l *logFiles) indexUnsynced(s *segment) {
+	for _, name := range s.indexNames() {
 		if !slices.Contains(l.unsynced, name) {
 			l.unsynced = append(l.unsynced, name)
 		}
@@ -150,10 +145,5 @@ func (w *fileWriter) checkpointed(l *logFiles, upTo record.Offset) error {
 	if !l.closed {
 		upTo = min(upTo, l.snapshots[i-1])
 	}
-	return w.dropSnapshots(l, func(at record.Offset) bool {
-		_, isBase := slices.BinarySearchFunc(l.segs, at, func(s segment, at record.Offset) int {
-			return cmp.Compare(s.base, at)
-		})
-		return at < upTo && !isBase
-	})
+	return w.dropSnapshots(l, func(at record.Offset) bool { return at < upTo && l.segmentAt(at) == nil })
 }

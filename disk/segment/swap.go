@@ -213,12 +213,7 @@ func (d *Dir) renameAll(dir string, names []string, from, to string) error {
 
 // names returns the names of the segment's files, with the .log file last.
 func (c *replacementFile) names() []string {
-	base := c.segment.base
-	names := []string{formats.IndexName(base), formats.TimeIndexName(base)}
-	if c.segment.txns.file != nil {
-		names = append(names, formats.TxnIndexName(base))
-	}
-	return append(names, formats.LogName(base))
+	return append(c.segment.indexNames(), formats.LogName(c.segment.base))
 }
 
 func (c *replacementFile) close() error {

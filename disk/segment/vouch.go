@@ -166,10 +166,9 @@ func (r *recovery) vouchEpochs(sc *batchscan.Scanner, x *index, end record.Offse
 	first := max(r.log.segs[0].base, r.start) // of an epoch that begins before it the batches were deleted
 	small := batchscan.New(sc.File, sc.Path, sc.End, batchscan.ReaderChunk)
 	offsets := []record.Offset{max(first, x.base), end - 1} // also where the log starts: the epoch there may begin with what was deleted
-	for _, e := range r.epochs {
-		if e.Start >= max(first, x.base) && e.Start < end {
-			offsets = append(offsets, e.Start-1, e.Start)
-		}
+	within := sort.Search(len(r.epochs), func(i int) bool { return r.epochs[i].Start >= max(first, x.base) })
+	for ; within < len(r.epochs) && r.epochs[within].Start < end; within++ {
+		offsets = append(offsets, r.epochs[within].Start-1, r.epochs[within].Start)
 	}
 	for _, at := range offsets {
 		if at < max(first, x.base) || at >= end {

@@ -55,6 +55,7 @@ func (w *world) compact(l *log) {
 	c := &compaction{log: l, plan: plan, covered: l.within(0, plan.To)}
 	p.compaction = c
 	l.allowRemovals(c)
+	w.saveFiles(l)
 	p.repeat(func() bool {
 		for range 8 {
 			if _, notify := cleaning.Step(); notify {

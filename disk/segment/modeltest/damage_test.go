@@ -35,6 +35,7 @@ const (
 	unreadable effect = "make a block unreadable"
 	shorten    effect = "cut the file"
 	remove     effect = "remove the file"
+	removeAll  effect = "remove a segment with its indexes and its label"
 )
 
 // wound is an effect on the bytes of a file from start to end.
@@ -50,10 +51,14 @@ func (w *world) damageAtRest() {
 		return
 	}
 	defer w.withoutFaults()()
+	if w.oneIn(2) && w.mixInEarlierFiles() {
+		w.must(w.disk.Mount().SyncAll())
+		return
+	}
 	if !w.oneIn(3) && w.damageCopies(true) || w.oneIn(5) && w.damageCopies(false) {
 		return
 	}
-	w.damageFile(pick(w.rng, flipBit, flipBit, changeByte, zeroSector, garble, unreadable, shorten, remove), "")
+	w.damageFile(pick(w.rng, flipBit, flipBit, changeByte, zeroSector, garble, unreadable, shorten, remove, removeAll), "")
 	w.must(w.disk.Mount().SyncAll())
 }
 
@@ -87,7 +92,9 @@ func (w *world) files() (files []wound) {
 }
 
 func (w *world) damageFile(e effect, suffix string) {
-	if suffix == "" {
+	if e == removeAll {
+		suffix = formats.LogSuffix
+	} else if suffix == "" {
 		suffix = pick(w.rng, "", "", "", formats.LogSuffix, formats.LogSuffix, segment.JournalPath)
 	}
 	files := slices.DeleteFunc(w.files(), func(f wound) bool {
@@ -106,7 +113,7 @@ func (w *world) damageFile(e effect, suffix string) {
 		x.end = x.start + 1
 	case shorten:
 		x.end = size
-	case remove:
+	case remove, removeAll:
 		x.start, x.end = 0, size
 	case unreadable:
 		x.start -= x.start % 4096
@@ -186,6 +193,8 @@ func (w *world) inflict(x wound) {
 		w.must(file.Truncate(x.start))
 	case remove:
 		w.must(w.disk.Mount().Remove(x.path))
+	case removeAll:
+		w.removeSegmentFiles(x.path)
 	}
 }
 
@@ -207,7 +216,7 @@ func offsetsAt(x wound, data []byte, base record.Offset) (hit contract.OffsetRan
 		if end <= x.start {
 			hit.From = it.Batch.NextOffset()
 		}
-		if pos < x.end && x.end <= end && !slices.Contains([]effect{shorten, remove, unreadable}, x.effect) {
+		if pos < x.end && x.end <= end && !slices.Contains([]effect{shorten, remove, removeAll, unreadable}, x.effect) {
 			hit.To = it.Batch.NextOffset()
 		}
 		switch {

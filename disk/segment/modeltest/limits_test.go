@@ -116,9 +116,11 @@ func (w *world) expectSegmentDamage(x wound, data []byte, base record.Offset) bo
 	isFirst, next, hasLabel := w.placeOf(x, base)
 	isLast := next == endless
 	hit.To = min(hit.To, next)
-	// Limit 9: without its label, the missing end of a segment looks like compaction, and a missing first segment like
+	// Limit 9: without a label, the missing end of a segment looks like compaction, and a missing first segment like
 	// retention.
-	if !isLast && !hasLabel && (isCompacted && x.effect == shorten || (isCompacted || isFirst) && x.effect == remove) {
+	isNamed := w.isNamedByPredecessor(x, base)
+	leavesNoTrace := !isNamed && (x.effect == removeAll || x.effect == remove && !hasLabel)
+	if !isLast && (isCompacted && x.effect == shorten && !hasLabel || (isCompacted || isFirst) && leavesNoTrace) {
 		return false
 	}
 	for _, l := range owners {
@@ -144,6 +146,15 @@ func (w *world) placeOf(x wound, base record.Offset) (isFirst bool, next record.
 		hasLabel = hasLabel || ok && label.Base == base && label.Kind != formats.LabelActive
 	}
 	return isFirst, next, hasLabel
+}
+
+// isNamedByPredecessor reports whether the label of an existing segment names the one at base as the next.
+func (w *world) isNamedByPredecessor(x wound, base record.Offset) bool {
+	names, _ := w.disk.Names(path.Dir(x.path))
+	return slices.ContainsFunc(names, func(name string) bool {
+		label, ok := formats.ParseLabel(name)
+		return ok && base > 0 && label.Next == base && slices.Contains(names, formats.LogName(label.Base))
+	})
 }
 
 // endsWithZeroSector reports whether the batch at a position of a segment has only zeros in its last sector, apart from

@@ -131,7 +131,8 @@ type log struct {
 	changed     bool // since the last check
 	// voidsEntries is set once a truncation, a move or a deletion has invalidated entries with its ID in a journal.
 	voidsEntries  bool
-	hasFilesAside bool // of an earlier history
+	hasFilesAside bool        // of an earlier history
+	earlier       []savedFile // the files before a compaction, unless the log was truncated since
 
 	core        stream.Log
 	generation  stream.Generation

@@ -138,7 +138,7 @@ func (w *world) issueTruncate(l *log, op contract.DiskOp, remains record.Offset)
 	}
 	l.floor = min(l.floor, safe)
 	op.Kind = contract.DiskTruncate
-	l.cut = &op
+	l.cut, l.earlier = &op, nil
 	w.storeCheckpoints(nil)
 	l.durable, l.inFile, l.syncedTo = min(l.durable, safe), min(l.inFile, safe), 0
 	l.harm.inLastSegment = true

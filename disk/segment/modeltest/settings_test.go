@@ -45,6 +45,7 @@ var actions = []action{
 	{(*world).shutDown, 1, false},
 	{(*world).armFault, 3, false},
 	{(*world).corruptWhileRunning, 1, false},
+	{(*world).removeWhileRunning, 1, false},
 }
 
 // settings is what stays the same during a case.

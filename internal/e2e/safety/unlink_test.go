@@ -72,17 +72,18 @@ func TestJournalCleanup(t *testing.T) {
 	c.expectLast("orders", "third")
 }
 
-// TestActiveSegmentRemoved checks that the node detects the deletion of an active segment file, and loses none of its
-// records.
+// TestActiveSegmentRemoved checks that the node restores a deleted active segment file, continues, and loses none of
+// its records.
 func TestActiveSegmentRemoved(t *testing.T) {
 	t.Parallel()
 	c, n := startWithOrders(t)
 	c.produce("orders", "a", "b")
 	n.runInDataDir("rm orders-0/*.log")
-	n.awaitLog("another process removed or replaced the active segment orders-0/")
-	n.awaitExit("")
+	n.awaitLog("another process removed or replaced an active segment")
+	c.produce("orders", "c")
+	n.stop()
 	n.startAndAwaitReady()
-	c.expectValues("orders", "a", "b")
+	c.expectValues("orders", "a", "b", "c")
 }
 
 // TestPartitionDirectoryRemoved checks that a broker halts if a partition directory is deleted, and replicates the

@@ -74,17 +74,18 @@ type Action string
 
 // The actions.
 const (
-	Create   Action = "create"    // create an empty file
-	Remove   Action = "remove"    // remove a file
-	SetAside Action = "set aside" // keep a segment under a name that no broker opens
-	Revisit  Action = "revisit"   // make recovery read the log again from Base, and compaction too
+	Create    Action = "create"    // create an empty file
+	Remove    Action = "remove"    // remove a file
+	SetAside  Action = "set aside" // keep a segment under a name that no broker opens
+	Rescan    Action = "rescan"    // make recovery rebuild the indexes and the transactions from Base on
+	Recompact Action = "recompact" // make compaction read the keys from Base on again
 )
 
 // Repair is one change of the directory.
 type Repair struct {
 	Action Action
 	Base   record.Offset // of the segment that needs it
-	Name   string        // of the file, except for Revisit
+	Name   string        // of the file, if the action concerns one
 }
 
 // Plan is the result of Check.

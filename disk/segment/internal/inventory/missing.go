@@ -103,6 +103,7 @@ func (c *checker) labelAsLost(base record.Offset) {
 	label := newest(c.labels[base], 0)
 	if !slices.ContainsFunc(c.labels[base], hasSize) {
 		label.Kind, label.Base = formats.LabelLost, base
+		c.repair(Rescan, base, "") // Nothing says which transactions it has aborted.
 		c.repair(Create, base, label.Name())
 	}
 	c.Findings[base] = Finding{Missing, label}

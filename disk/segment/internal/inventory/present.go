@@ -97,7 +97,8 @@ func (c *checker) checkEarlierVersions(from int, label formats.Label) (to int) {
 	if wasTruncated || mayRevive {
 		state = Foreign
 	} else {
-		c.repair(Revisit, label.Base, "")
+		c.repair(Rescan, label.Base, "")
+		c.repair(Recompact, label.Base, "")
 		for _, lost := range lostEnds {
 			c.repair(Create, lost.Base, lost.Name())
 		}
