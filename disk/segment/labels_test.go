@@ -69,11 +69,15 @@ func TestAbsenceIsDamage(t *testing.T) {
 		}, "start 0, lost 0-1"},
 		"with their labels": {func(m *markerLog) {
 			remove(0, 2)(m)
-			m.removeAll("-00000000" + formats.DeletedSuffix)
+			segs := m.dir.logs[sid("a")].files.segs
+			m.removeAll(segs[0].label, segs[1].label)
 		}, "start 0, lost 0-3"},
+		"middle segment with its label": {func(m *markerLog) {
+			m.removeAll(formats.LogName(2), formats.IndexName(2), m.dir.logs[sid("a")].files.segs[1].label)
+		}, "start 0, lost 2-3"},
 		"with its label after retention": {func(m *markerLog) {
 			m.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid("a"), To: 2}})
-			m.removeAll(formats.LogName(2), "-00000000"+formats.DeletedSuffix)
+			m.removeAll(formats.LogName(2), m.dir.logs[sid("a")].files.segs[0].label)
 		}, "start 2, lost 2-3"},
 		"cut between batches": {func(m *markerLog) {
 			m.edit("orders-0/"+formats.LogName(2), func(p []byte) []byte { return p[:len(p)/2] })
