@@ -16,7 +16,7 @@ import (
 //   - The Size of a label counts only if a later segment exists. The segment was then durable in full, so a label needs
 //     no sync of its own.
 //   - A label is durably removed before its segment, unless that is the last one or a swap is replacing it.
-//   - The segment that a label names as the next one is removed only after that label, or by a truncation.
+//   - A segment is removed only after the label that names it as the next one, unless it is the last segment.
 //   - The label that names the first segment is renamed or removed, durably, before that segment is removed.
 //   - A segment without a label is taken as it is. The metadata log has no labels, because it must be complete from a
 //     snapshot on anyway.
