@@ -157,7 +157,7 @@ func TestCompactionOutputRemovedWhileEmpty(t *testing.T) {
 		w := newKeyedLog(t, "a=1 a=2 roll")
 		path := "orders-0/" + name + formats.CleanedSuffix
 		w.disk.Before = func(op memory.Op) error {
-			if data, exists := w.disk.Peek(path); exists && len(data) == 0 && op.Kind != memory.OpRemove {
+			if data, err := w.disk.Peek(path); err == nil && len(data) == 0 && op.Kind != memory.OpRemove {
 				w.disk.Before = nil
 				check(t, w.disk.Unlink(path))
 			}

@@ -150,7 +150,8 @@ func labelledSize(n *cluster.Node, file string) int64 {
 	names, _ := n.Disk.Names(path.Dir(file))
 	for _, name := range names {
 		l, ok := formats.ParseLabel(name)
-		if ok && l.Base == oracle.BaseOffset(file) && l.Size > 0 && nextSegment(n, file) != record.NoOffset {
+		isClosed := ok && l.Kind == formats.LabelClosed && l.Size > 0
+		if isClosed && l.Base == oracle.BaseOffset(file) && nextSegment(n, file) != record.NoOffset {
 			return l.Size
 		}
 	}
