@@ -477,9 +477,10 @@ func (r *recovery) keep() {
 	if len(l.segs) == 0 && !r.clean { // The process may have removed the last segment without a sync.
 		l.names = true
 	}
+	trimmed := l.dirty // at most a few, so that the loop stays linear
 	for i := range l.segs {
-		if s := &l.segs[i]; s.next > r.point || i == len(l.segs)-1 {
-			l.markDirty(s.file)
+		if s := &l.segs[i]; (s.next > r.point || i == len(l.segs)-1) && !slices.Contains(trimmed, s.file) {
+			l.dirty = append(l.dirty, s.file)
 		}
 	}
 }

@@ -89,7 +89,8 @@ func (r *recovery) renewSnapshot(base record.Offset) error {
 		return err
 	}
 	r.renewed = append(r.renewed, base)
-	return r.writer.replace(r.log, name, formats.FormatSnapshot(r.producers.Entries()))
+	r.log.names, r.log.unsynced = true, append(r.log.unsynced, name)
+	return r.writer.replaceFile(r.log.folder+"/"+name, formats.FormatSnapshot(r.producers.Entries()), false)
 }
 
 // known takes over a closed segment from its indexes: only the batches behind the last entry are looked at. ok is false, and nothing is changed, if they do not
