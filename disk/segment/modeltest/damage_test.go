@@ -18,6 +18,8 @@ type damage struct {
 	applied   bool
 	mayRefuse bool // the node or a log may stay offline
 
+	mixes *log // gets files of an earlier copy before the next start
+
 	journal      bool // the journal is damaged, and no recovery has completed since
 	journalDir   stream.DirID
 	undetectable bool // the damage to the journal is within the documented limits
@@ -51,10 +53,6 @@ func (w *world) damageAtRest() {
 		return
 	}
 	defer w.withoutFaults()()
-	if w.oneIn(2) && w.mixInEarlierFiles() {
-		w.must(w.disk.Mount().SyncAll())
-		return
-	}
 	if !w.oneIn(3) && w.damageCopies(true) || w.oneIn(5) && w.damageCopies(false) {
 		return
 	}

@@ -45,19 +45,32 @@ func (w *world) saveFiles(l *log) {
 	}
 }
 
-// mixInEarlierFiles puts back the files from which compaction has made a segment, and reports whether it has found
-// such a segment. It either adds those that no longer exist, or also replaces the others, or replaces only the segment.
-func (w *world) mixInEarlierFiles() bool {
-	l := pick(w.rng, append([]*log{nil}, w.logs...)...)
-	if l == nil || l.phase != open || l.cut != nil || l.earlier == nil {
-		return false
+// compactBetweenCopies stops the node after a compaction that has changed a segment.
+func (w *world) compactBetweenCopies(l *log) {
+	if w.damage.applied || !l.compacted {
+		return
 	}
+	w.sync(l)
+	w.settle()
+	w.compact(l)
+	w.settle()
+	names, _ := w.disk.Names(w.folderOf(l))
+	if _, ok := w.pickCompacted(l, names); ok {
+		w.damage.mixes = l
+		pick(w.rng, w.crash, w.shutDown)(nil)
+	}
+}
+
+// mixInEarlierFiles puts back the files from which compaction has made a segment. It either adds those that no longer
+// exist, or also replaces the others, or replaces only the segment.
+func (w *world) mixInEarlierFiles(l *log) {
 	folder := w.folderOf(l)
 	names, _ := w.disk.Names(folder)
 	label, ok := w.pickCompacted(l, names)
-	if !ok {
-		return false
+	if !ok || l.phase != open {
+		return
 	}
+	defer w.withoutFaults()()
 	replaces, onlyOne := w.oneIn(2), w.oneIn(2)
 	w.Logf("damage: earlier files for %s; replaces: %t; only one: %t", label.Name(), replaces, onlyOne)
 	for _, f := range l.earlier {
@@ -66,10 +79,11 @@ func (w *world) mixInEarlierFiles() bool {
 			w.putBack(folder+"/"+f.name, f.data)
 		}
 	}
-	if w.damage.applied = true; replaces {
+	w.must(w.disk.Mount().SyncAll())
+	w.damage.applied = true
+	if replaces {
 		l.expectOlderFiles(label.Base, label.Next)
 	}
-	return true
 }
 
 // pickCompacted returns the label of a segment that compaction has changed since the log's files were saved.

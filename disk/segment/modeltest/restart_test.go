@@ -45,6 +45,10 @@ func (w *world) shutDown(*log) {
 
 // start starts a process, and compares what it recovers with the model.
 func (w *world) start(withFaults bool) {
+	if l := w.damage.mixes; l != nil && w.faults.synced {
+		w.mixInEarlierFiles(l)
+	}
+	w.damage.mixes = nil
 	if w.faults.synced && w.serial > 10 && w.oneIn(w.damageOdds) {
 		w.damageAtRest()
 	}

@@ -46,6 +46,7 @@ var actions = []action{
 	{(*world).armFault, 3, false},
 	{(*world).corruptWhileRunning, 1, false},
 	{(*world).removeWhileRunning, 1, false},
+	{(*world).compactBetweenCopies, 3, false},
 }
 
 // settings is what stays the same during a case.
