@@ -23,7 +23,8 @@ func TestEmptySegmentNameIsSynced(t *testing.T) {
 	check(t, d.CloseFiles())
 
 	fs := disk.Mount() // Simulate a power loss before a group commit has renamed the segment.
-	check(t, errors.Join(fs.Rename("orders-0/"+formats.LogName(5), "orders-0/"+formats.NextName(5)), fs.SyncDir("orders-0")))
+	check(t, errors.Join(fs.Rename("orders-0/"+formats.LogName(5), "orders-0/"+formats.NextName(5)),
+		fs.SyncDir("orders-0")))
 	_, err := recoverAll(openDir(disk.Mount()))
 	check(t, err)
 	disk.Crash()

@@ -3,7 +3,6 @@ package segment
 import (
 	"cmp"
 	"errors"
-	"slices"
 
 	"odradek/core/contract"
 	"odradek/core/record"
@@ -148,26 +147,28 @@ func (d *Dir) makeRepair(f *checkedFolder, repair inventory.Repair) (err error) 
 	return d.fs.SyncDir(f.Name)
 }
 
-// findingWarnings has the states that recovery does not report as lost offsets, or not with their cause.
-var findingWarnings = map[inventory.State]Warning{
-	inventory.Merged: {Message: "segment files are left from an earlier copy of the directory",
-		Hint: "compaction has merged them into an intact segment, so the broker removes them"},
-	inventory.Surplus: {Message: "segment files overlap an earlier segment",
-		Hint: "the broker keeps them as *" + asideSuffix + " files, which you can delete if it reports no lost offsets"},
-	inventory.Older: {Message: "segment files were replaced by older ones",
-		Hint: "the broker uses their records, and reports the offsets that they lack as lost"},
-	inventory.Foreign: {Message: "segment files were replaced by older ones that may have deleted records",
-		Hint: "the broker keeps them as *" + asideSuffix + " files, and reports their offsets as lost"},
-}
-
-// warnOfFindings logs one warning for each such state in a plan.
+// warnOfFindings logs one warning for each state that recovery does not report as lost offsets, or not with its cause.
 func (d *Dir) warnOfFindings(folder string, plan *inventory.Plan) {
-	var reported []inventory.State
+	reported := map[inventory.State]bool{}
 	for _, repair := range plan.Repairs {
-		state := plan.Findings[repair.Base].State
-		if w, ok := findingWarnings[state]; ok && !slices.Contains(reported, state) {
-			w.Path, reported = folder+"/"+formats.LogName(repair.Base), append(reported, state)
-			d.warn(w)
+		state, path := plan.Findings[repair.Base].State, folder+"/"+formats.LogName(repair.Base)
+		if reported[state] {
+			continue
+		}
+		reported[state] = true
+		switch state {
+		case inventory.Merged:
+			d.warn(Warning{Message: "segment files are left from an earlier copy of the directory", Path: path,
+				Hint: "use rsync --delete for a copy in two passes"})
+		case inventory.Surplus:
+			d.warn(Warning{Message: "segment files overlap an earlier segment", Path: path,
+				Hint: "you can delete the *" + asideSuffix + " files if the broker reports no lost offsets"})
+		case inventory.Older:
+			d.warn(Warning{Message: "segment files were replaced by older ones", Path: path,
+				Hint: "the broker reports the offsets that these files lack as lost"})
+		case inventory.Foreign:
+			d.warn(Warning{Message: "segment files were replaced by older ones that may have deleted records",
+				Path: path, Hint: "the broker repairs their offsets from another replica, if there is one"})
 		}
 	}
 }

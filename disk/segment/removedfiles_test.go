@@ -14,7 +14,8 @@ func TestDerivedFilesRemovedWhileRunning(t *testing.T) {
 			o.IndexInterval, o.IndexBytes = 1, 1<<20
 			d, end := newRealDirWith(t, withFileCache, o), record.Offset(3)
 			state := &contract.LogState{}
-			for _, kind := range []contract.DiskKind{contract.DiskCheckpoint, contract.DiskRoll, contract.DiskCheckpoint} {
+			kinds := []contract.DiskKind{contract.DiskCheckpoint, contract.DiskRoll, contract.DiskCheckpoint}
+			for _, kind := range kinds {
 				for range 2 {
 					var ops []contract.DiskOp
 					for ; len(ops) < int(batches); end++ {

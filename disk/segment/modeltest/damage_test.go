@@ -56,7 +56,8 @@ func (w *world) damageAtRest() {
 	if !w.oneIn(3) && w.damageCopies(true) || w.oneIn(5) && w.damageCopies(false) {
 		return
 	}
-	w.damageFile(pick(w.rng, flipBit, flipBit, changeByte, zeroSector, garble, unreadable, shorten, remove, removeAll), "")
+	e := pick(w.rng, flipBit, flipBit, changeByte, zeroSector, garble, unreadable, shorten, remove, removeAll)
+	w.damageFile(e, "")
 	w.must(w.disk.Mount().SyncAll())
 }
 

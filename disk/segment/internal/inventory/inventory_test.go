@@ -52,7 +52,8 @@ func parseFiles(text string) files {
 			end := number("-", 0)
 			bytes := number("/", 10*(end-int64(base)))
 			all[formats.LogName(base)] = segmentFile{bytes + number("+", 0), Contents{Bytes: bytes,
-				End: record.Offset(end), LastBase: record.Offset(end - 1), PreviousEnd: record.Offset(number("@", end-1))}}
+				End: record.Offset(end), LastBase: record.Offset(end - 1),
+				PreviousEnd: record.Offset(number("@", end-1))}}
 		}
 	}
 	return all
