@@ -178,7 +178,8 @@ func TestCheck(t *testing.T) {
 				interrupted := parseFiles(c.files)
 				interrupted.repair(t, c.known, done)
 				_, last, _ := interrupted.repair(t, c.known, 100)
-				if asLoss := strings.NewReplacer("short", "lost end").Replace; asLoss(describe(last)) != asLoss(c.left) {
+				asLoss := strings.NewReplacer("short", "lost end").Replace
+				if asLoss(describe(last)) != asLoss(c.left) {
 					t.Errorf("a crash after %d repairs leaves %q, want %q", done, describe(last), c.left)
 				}
 			}
