@@ -12,17 +12,21 @@ import (
 // A replica deletes records and tombstones only within the bounds that the controller has committed, so that the files
 // of one node decide nothing (design record 143).
 
-// withMissingStart returns a recovered log with the records between the committed log start and its own as lost.
-func (l *Logs) withMissingStart(id stream.ID, o *contract.Opened) *contract.Opened {
+// withCommittedStart corrects the lost ranges of a recovered log. The records between the committed log start and its
+// own are lost, and nothing below the committed start is.
+func (l *Logs) withCommittedStart(id stream.ID, o *contract.Opened) *contract.Opened {
 	b, _ := l.Committed.Bounds(id)
 	mayBeOutdated := l.DeletionsPaused() || l.metadata.OlderThanDirectories()
-	if b.Start == record.NoOffset || o.LogStart <= b.Start || o.Damage != "" || mayBeOutdated {
+	if b.Start == record.NoOffset || o.Damage != "" || mayBeOutdated {
 		return o
 	}
 	whole := *o
-	whole.LogStart = b.Start
-	whole.Lost = slices.Concat([]contract.OffsetRange{{From: b.Start, To: o.LogStart,
-		Why: "the cluster has not deleted these records, but their segment files are missing"}}, o.Lost)
+	whole.Lost = slices.DeleteFunc(slices.Clone(o.Lost), func(x contract.OffsetRange) bool { return x.To <= b.Start })
+	if o.LogStart > b.Start {
+		whole.LogStart = b.Start
+		whole.Lost = slices.Insert(whole.Lost, 0, contract.OffsetRange{From: b.Start, To: o.LogStart,
+			Why: "the cluster has not deleted these records, but their segment files are missing"})
+	}
 	return &whole
 }
 

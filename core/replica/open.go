@@ -24,7 +24,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	if startNeedsCheckpoint(o) {
 		l.CheckpointLogStart(id, o.LogStart)
 	}
-	o = l.withMissingStart(id, o)
+	o = l.withCommittedStart(id, o)
 	var inStore tierState
 	inStore.configureStored(l.NodeConfig(), t.Name, &cfg)
 	log := stream.NewLog(id, o.Dir, o.LogStart, o.LogEnd, o.Durable, o.Segments, o.Epochs)

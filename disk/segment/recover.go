@@ -14,6 +14,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
+	"odradek/disk/segment/internal/inventory"
 	"odradek/disk/vfs"
 )
 
@@ -55,13 +56,7 @@ func (d *Dir) Recover(folder Folder, scratch *Scratch) (*Log, *contract.Opened, 
 	if err != nil {
 		return nil, nil, err
 	}
-	if names, err = d.recreateMissingSegments(folder, names); err != nil {
-		return nil, nil, err
-	}
-	r, err := d.recoverLog(id, folder, names, scratch, false)
-	if errors.Is(err, errState) {
-		r, err = d.recoverLog(id, folder, names, scratch, true)
-	}
+	r, err := d.checkAndRecover(id, folder, names, scratch)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -75,13 +70,14 @@ func (d *Dir) Recover(folder Folder, scratch *Scratch) (*Log, *contract.Opened, 
 // Scratch is memory that Recover uses for one folder after another. The zero value is ready.
 type Scratch struct{ window []byte }
 
-func (d *Dir) recoverLog(id stream.ID, folder Folder, names []string, scratch *Scratch, distrusts bool) (*recovery, error) {
+func (d *Dir) recoverLog(id stream.ID, folder checkedFolder, scratch *Scratch, distrusts bool) (*recovery, error) {
 	r := &recovery{writer: &fileWriter{dirFiles: &d.dirFiles}, clean: d.clean, durableSegments: d.durableSegments,
 		scratch: scratch, log: &logFiles{id: id, topic: folder.topic, folder: folder.Name},
-		epoch: record.NoEpoch, producers: formats.ProducerWindows{}, names: names, labels: labelsOf(names),
+		epoch: record.NoEpoch, producers: formats.ProducerWindows{}, names: folder.names,
+		findings: folder.findings, overlapChecked: folder.overlapChecked,
 		start: folder.start, point: folder.point, floor: max(folder.point, folder.watermark), watermark: folder.watermark, cleaned: folder.cleaned, distrusts: distrusts}
 	r.readRescanMarks()
-	err := r.runWithFloors(names)
+	err := r.runWithFloors(folder.names)
 	if err != nil {
 		for i := range r.log.segs {
 			r.log.segs[i].file.Close()
@@ -112,7 +108,8 @@ type recovery struct {
 	names        []string // the files of the partition's directory at startup
 	staleAborted bool     // the current segment's transaction index has entries that the scan replaces
 
-	labels map[record.Offset]formats.Label // among names, by base offset
+	findings       map[record.Offset]inventory.Finding // of the segments among names, by base offset
+	overlapChecked bool                                // see checkedFolder
 
 	from      record.Offset // batches below are known by the files of the log's state
 	epoch     record.Epoch  // of the last batch from there on
@@ -126,7 +123,7 @@ type recovery struct {
 	cut       int64
 	lost      []contract.OffsetRange
 	closes    bool              // the last segment is corrupt, so the log continues in a new one
-	renewed   []record.Offset   // snapshots of producers that recovery wrote
+	renewed   []record.Offset   // snapshots of producers that recovery wrote, ascending
 	first     record.UnixMillis // of the last segment's first batch
 	scratch   *Scratch
 }
@@ -242,7 +239,7 @@ func (r *recovery) takeIn(base, next record.Offset, names []string) error {
 		}
 	}
 	sc := &batchscan.Scanner{File: file, Path: l.path(base), End: size, Buf: r.window(size)}
-	isShort := r.isShort(base, next, size)
+	isShort := r.findings[base].LosesGap()
 	if next != record.NoOffset && next <= r.from && !isShort {
 		ok, err := r.known(sc, next)
 		if ok {
@@ -338,6 +335,9 @@ func (r *recovery) goesOn(sc *batchscan.Scanner, b *record.Batch, next record.Of
 			s.base))
 	}
 	if next != record.NoOffset && b.LastOffset() >= next { // whatever the next file holds: its name bounds this one
+		if !r.overlapChecked {
+			return errOverlap
+		}
 		return batchscan.Flaw(fmt.Sprintf("the batch at base offset %d extends into the next segment, which begins at offset %d",
 			b.BaseOffset, next))
 	}
@@ -464,7 +464,7 @@ func (r *recovery) settleIndexes(names []string) error {
 			}
 		}
 		if !durable {
-			l.indexUnsynced(s.base)
+			l.unsynced = append(l.unsynced, s.indexNames()...)
 		}
 	}
 	return nil
@@ -479,9 +479,10 @@ func (r *recovery) keep() {
 	if len(l.segs) == 0 && !r.clean { // The process may have removed the last segment without a sync.
 		l.names = true
 	}
+	trimmed := l.dirty // at most a few, so that the loop stays linear
 	for i := range l.segs {
-		if s := &l.segs[i]; s.next > r.point || i == len(l.segs)-1 {
-			l.markDirty(s.file)
+		if s := &l.segs[i]; (s.next > r.point || i == len(l.segs)-1) && !slices.Contains(trimmed, s.file) {
+			l.dirty = append(l.dirty, s.file)
 		}
 	}
 }
@@ -507,7 +508,7 @@ func (r *recovery) opened() *contract.Opened {
 	startAt(o, r.start)
 	for i := range l.segs {
 		s := stream.Segment{Base: l.segs[i].base, File: l.segs[i].number, Size: l.segs[i].size, MaxTimestamp: l.segs[i].maxTS}
-		if file, ok := l.segs[i].file.(vfs.Dated); ok && (s.Size > 0 || r.labels[s.Base].Size > 0) {
+		if file, ok := l.segs[i].file.(vfs.Dated); ok && (s.Size > 0 || r.findings[s.Base].LosesGap()) {
 			at, _ := file.Modified() // 0 if it cannot be told: then it goes by size alone
 			s.Touched = record.UnixMillis(at)
 		}
@@ -545,17 +546,15 @@ func (r *recovery) dropStrayState(names []string) error {
 		}
 		l.snapshots = append(l.snapshots, at)
 		// A truncation can lower the recovery point to an offset whose snapshot only a later roll writes, unsynced.
-		mayBeOfRoll := !r.clean && slices.ContainsFunc(l.segs, func(s segment) bool { return s.base == at })
-		if (at > r.point || at != r.from || mayBeOfRoll) && !slices.Contains(l.unsynced, name) {
+		mayBeOfRoll := !r.clean && l.segmentAt(at) != nil
+		_, isMarked := slices.BinarySearch(r.renewed, at)
+		if (at > r.point || at != r.from || mayBeOfRoll) && !isMarked {
 			l.unsynced = append(l.unsynced, name)
 		}
 	}
-	for _, at := range r.renewed {
-		if !slices.Contains(l.snapshots, at) {
-			l.snapshots = append(l.snapshots, at)
-		}
-	}
+	l.snapshots = append(l.snapshots, r.renewed...)
 	slices.Sort(l.snapshots)
+	l.snapshots = slices.Compact(l.snapshots)
 	newest := record.NoOffset
 	for _, at := range l.snapshots {
 		if at <= l.next {
@@ -563,7 +562,7 @@ func (r *recovery) dropStrayState(names []string) error {
 		}
 	}
 	return r.writer.dropSnapshots(l, func(at record.Offset) bool {
-		return at > l.next || at != newest && at != r.from && !slices.ContainsFunc(l.segs, func(s segment) bool { return s.base == at })
+		return at > l.next || at != newest && at != r.from && l.segmentAt(at) == nil
 	})
 }
 
@@ -571,7 +570,7 @@ func (r *recovery) dropStrayState(names []string) error {
 func (d *dirFiles) removeOrphans(folder string, names []string) error {
 	bases := segmentBases(names)
 	for _, name := range names {
-		base, isIndex := parseIndexName(name)
+		base, isIndex := inventory.IndexBase(name)
 		if _, hasSegment := slices.BinarySearch(bases, base); isIndex && !hasSegment {
 			if err := d.removeIfExist(folder + "/" + name); err != nil {
 				return err

@@ -44,6 +44,7 @@ type Swap struct {
 	folder string
 	file   replacementFile
 	old    []segment
+	label  formats.Label // of the new file
 	step   int
 	ended  bool
 	err    error
@@ -102,9 +103,21 @@ func (d *Dir) BeginSwap() *Swap {
 	if from == to || to == len(l.files.segs) {
 		s.err = fmt.Errorf("%s: the replacement file for segments %d to %d matches no closed segment", l.files.folder,
 			file.segment.base, file.last)
+	} else {
+		s.file.inherit(s.old)
+		s.label = s.file.segment.closedLabel(l.files.segs[to].base)
 	}
 	d.swap = s
 	return s
+}
+
+// inherit adds the compactions of the replaced segments to those that have produced the file.
+func (c *replacementFile) inherit(old []segment) {
+	all, earlier := &c.segment.compactions, int32(0)
+	for i := range old {
+		earlier, all.Purged = max(earlier, old[i].compactions.Passes), all.Purged || old[i].compactions.Purged
+	}
+	all.Passes += earlier
 }
 
 // replacedBy returns the range l.segs[from:to] of the segments that a file replaces.
@@ -150,7 +163,7 @@ func (s *Swap) next() error {
 	}
 	var err error
 	file := &s.file.segment
-	file.label, err = s.dir.replaceLabel(s.folder, "", file.labelAs(int64(file.size)).Name())
+	file.label, err = s.dir.replaceLabel(s.folder, "", s.label.Name())
 	if err != nil {
 		return err
 	}
@@ -186,8 +199,12 @@ func (s *Swap) ID() stream.ID { return s.log.ID() }
 // renameAll changes the suffix of the files and syncs the directory. The .log file is renamed last, because the step
 // has no effect on recovery while that file has its old name.
 func (d *Dir) renameAll(dir string, names []string, from, to string) error {
-	for _, name := range names {
-		if err := d.fs.Rename(dir+"/"+name+from, dir+"/"+name+to); err != nil {
+	for i, name := range names {
+		err := d.fs.Rename(dir+"/"+name+from, dir+"/"+name+to)
+		if isIndex := i < len(names)-1; isIndex {
+			err = unlessMissing(err) // The next start rebuilds an index that a cleanup job has removed.
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -196,12 +213,7 @@ func (d *Dir) renameAll(dir string, names []string, from, to string) error {
 
 // names returns the names of the segment's files, with the .log file last.
 func (c *replacementFile) names() []string {
-	base := c.segment.base
-	names := []string{formats.IndexName(base), formats.TimeIndexName(base)}
-	if c.segment.txns.file != nil {
-		names = append(names, formats.TxnIndexName(base))
-	}
-	return append(names, formats.LogName(base))
+	return append(c.segment.indexNames(), formats.LogName(c.segment.base))
 }
 
 func (c *replacementFile) close() error {
@@ -230,7 +242,7 @@ func (w *fileWriter) dropCleaned(l *logFiles) error {
 	}
 	for _, name := range names {
 		if strings.HasSuffix(name, formats.CleanedSuffix) && !strings.HasSuffix(name, repairSuffix) {
-			if err := w.fs.Remove(l.folder + "/" + name); err != nil {
+			if err := w.removeIfExist(l.folder + "/" + name); err != nil {
 				return err
 			}
 		}

@@ -156,7 +156,8 @@ func (c *Checker) checkTruncation(r *replica, op *contract.DiskOp) {
 	switch {
 	case r.external:
 	case op.All: // A truncation continues if it has removed the batch with the log start offset.
-		c.require(r, gaining(follower), r.cut.all || r.was.Damaged || r.is.Damaged ||
+		bounds, _ := c.image.Bounds(r.id)
+		c.require(r, gaining(follower), r.cut.all || r.was.Damaged || r.is.Damaged || r.is.End < bounds.Start ||
 			c.step.Event.Kind == contract.EvTruncated,
 			"it discards its log only if that is corrupt, shares no record with the leader's log, or may have "+
 				"missed tombstones")
