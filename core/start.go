@@ -76,6 +76,7 @@ func (c *Core) ready() {
 		c.joining.ComparePartitions()
 	}
 	c.replica.StartCheckpoints()
+	c.logdir.ScheduleClockSave()
 	c.metadata.LogVoters()
 	c.metadata.ArmSnapshot()
 	c.metadata.DeleteOld()

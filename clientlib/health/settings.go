@@ -3,7 +3,6 @@ package health
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -99,25 +98,14 @@ func (a *assessment) settings() {
 // differingValues lists the values of a property with their brokers. It returns "" if they are equal, or if all are
 // defaults, which can differ between releases during an upgrade.
 func (s *State) differingValues(key string) string {
-	var values []string
-	brokers := map[string][]int32{}
-	allDefault := true
-	for _, id := range slices.Sorted(maps.Keys(s.configs)) {
-		value, isDefault := s.configs[id].effective(key)
-		if value == "" {
-			continue
+	values, distinct, allDefault := map[int32]string{}, map[string]bool{}, true
+	for id, configs := range s.configs {
+		if value, isDefault := configs.effective(key); value != "" {
+			values[id], distinct[value], allDefault = value, true, allDefault && isDefault
 		}
-		if brokers[value] == nil {
-			values = append(values, value)
-		}
-		brokers[value] = append(brokers[value], id)
-		allDefault = allDefault && isDefault
 	}
-	if len(values) < 2 || allDefault {
+	if len(distinct) < 2 || allDefault {
 		return ""
 	}
-	for i, value := range values {
-		values[i] = value + " on " + trouble.Brokers(brokers[value])
-	}
-	return strings.Join(values, ", ")
+	return trouble.ValuesByBroker(values)
 }

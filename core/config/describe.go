@@ -166,7 +166,7 @@ func (n *Node) synonyms(k *Key) []Synonym {
 	if value, ok := n.dynamic.ofCluster(k); ok {
 		out = append(out, Synonym{Name: k.Name, Value: k.Read(value), Source: FromBrokerDefault})
 	}
-	if value, ok := lookup(n.given, k.Name); ok {
+	if value, ok := n.static(k.Name); ok {
 		out = append(out, Synonym{Name: k.Name, Value: k.Read(value), Source: FromFile})
 	}
 	for _, c := range coarser[k.Name] {

@@ -30,15 +30,18 @@ type dynamic struct {
 	own      []image.ConfigEntry // for this broker
 	cluster  []image.ConfigEntry // for every broker
 	eligible bool                // eligible leader replicas are on: this broker has no MinInsync of its own, whatever an earlier version stored
+
+	replaced []Entry // see replacedRetention
 }
 
 func dynamicOf(img *image.Image, n *Node) dynamic {
 	return dynamic{own: img.Config(image.ResourceBroker, strconv.Itoa(int(n.NodeID))), cluster: img.Config(image.ResourceBroker, ""),
-		eligible: img.Feature(image.EligibleLeaders) > 0}
+		eligible: img.Feature(image.EligibleLeaders) > 0, replaced: n.replacedRetention(img)}
 }
 
 func (d *dynamic) equal(other *dynamic) bool {
-	return d.eligible == other.eligible && slices.Equal(d.own, other.own) && slices.Equal(d.cluster, other.cluster)
+	return d.eligible == other.eligible && slices.Equal(d.own, other.own) && slices.Equal(d.cluster, other.cluster) &&
+		slices.Equal(d.replaced, other.replaced)
 }
 
 // ofCluster returns the default for all brokers, if it can act.
@@ -94,7 +97,7 @@ func (n *Node) with(d dynamic) *Node {
 
 // defaultsUnder are what topics get while the metadata log says d. Only what it says is read, since the image changes often and this seldom.
 func (n *Node) defaultsUnder(d *dynamic) (values, error) {
-	if len(d.own)+len(d.cluster) == 0 {
+	if len(d.own)+len(d.cluster)+len(d.replaced) == 0 {
 		return n.ownDefaults, nil
 	}
 	var said []Entry
@@ -107,6 +110,9 @@ func (n *Node) defaultsUnder(d *dynamic) (values, error) {
 		if !ok {
 			value, ok = acting(d.cluster, k)
 		}
+		if !ok {
+			value, ok = lookup(d.replaced, k.Name)
+		}
 		if ok {
 			said = append(said, topicDefaultOf(s[0], k.Read(value)))
 		}
@@ -118,7 +124,8 @@ func (n *Node) defaultsUnder(d *dynamic) (values, error) {
 // names reports whether anything is stored for a key.
 func (d *dynamic) names(key string) bool {
 	of := func(e image.ConfigEntry) bool { return e.Name == key }
-	return slices.ContainsFunc(d.own, of) || slices.ContainsFunc(d.cluster, of)
+	_, isReplaced := lookup(d.replaced, key)
+	return isReplaced || slices.ContainsFunc(d.own, of) || slices.ContainsFunc(d.cluster, of)
 }
 
 // acting returns the value that stored entries give to a key of the node, if it can act.

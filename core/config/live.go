@@ -19,6 +19,7 @@ var liveKeys = [...]string{
 	DemotedKey, DemotionEnableKey, DemotionSlowKey, HealingDelayKey, HealingGoalsKey,
 	HealingExcludedBrokersKey, HealingExcludedTopicsKey, HealingModeKey, HealingOverridesKey,
 	PolicyExemptKey, PolicyNameKey, PolicyProtectedKey, PolicyRulesKey, replicaFetchersKey,
+	offsetsRetentionKey, txnExpirationKey, backupRetentionKey,
 }
 
 // DeletionPausedKey is the property that sets Live.DeletionPaused.
@@ -97,12 +98,15 @@ func (n *Node) reloadLive() {
 // reloadOtherSettings updates the dynamic settings that are not part of Live. previous is the dynamic configuration
 // before the change.
 func (n *Node) reloadOtherSettings(previous *dynamic) {
-	others := append([]string{PerIPOverrides, verificationKey, consumerAssignKey}, tierLiveKeys...)
+	others := append([]string{PerIPOverrides, verificationKey, consumerAssignKey, offsetsRetentionKey,
+		txnExpirationKey}, tierLiveKeys...)
 	if slices.ContainsFunc(others, n.dynamic.names) || slices.ContainsFunc(others, previous.names) {
 		v := n.liveValues()
 		n.Tier.readLive(&v)
 		n.VerifiesTransactions = v.flag(verificationKey)
 		n.Groups.ConsumerAssignMs = int32(v.long(consumerAssignKey))
+		n.Groups.RetentionMs = v.long(offsetsRetentionKey) * 60_000
+		n.Transactions.ExpirationMs = v.long(txnExpirationKey)
 		if limits, err := parseHostLimits(v.text(PerIPOverrides)); err == nil {
 			n.PerIP = limits
 		}
@@ -123,7 +127,7 @@ func (n *Node) liveValues() values {
 			value, ok = acting(n.dynamic.cluster, k)
 		}
 		if !ok {
-			value, ok = lookup(n.given, name)
+			value, ok = n.static(name)
 		}
 		if ok {
 			v.set[name] = k.Read(value)

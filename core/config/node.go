@@ -167,15 +167,17 @@ type Node struct {
 	Mirror  Mirror
 	Iceberg Iceberg
 
-	topicDefaults   values              // read once: every topic begins with them
-	ownDefaults     values              // what they are without the metadata log
-	ownLive         Live                // likewise
-	machine         string              // machineKey
-	protocols       map[string]Protocol // listener.security.protocol.map
-	controllerNames []string            // controller.listener.names
-	controllersAt   []Listener          // of advertised.listeners, those of the controller
-	given           []Entry             // as ParseNode got them
-	dynamic         dynamic             // as At found it
+	topicDefaults   values                   // read once: every topic begins with them
+	ownDefaults     values                   // what they are without the metadata log
+	ownLive         Live                     // likewise
+	ownRetention    retention                // likewise
+	statesRetention [len(retentionKeys)]bool // which of these values the configuration sets
+	machine         string                   // machineKey
+	protocols       map[string]Protocol      // listener.security.protocol.map
+	controllerNames []string                 // controller.listener.names
+	controllersAt   []Listener               // of advertised.listeners, those of the controller
+	given           []Entry                  // as ParseNode got them
+	dynamic         dynamic                  // as At found it
 }
 
 // WriteBehindKey is the setting that lets a broker keep the tails of its logs in memory (design record 89).
@@ -248,6 +250,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	n.ownRetention, n.statesRetention = n.staticRetention()
 	n.Topic, err = ParseTopic(n, nil)
 	return n, err
 }

@@ -450,7 +450,7 @@ var NodeKeys = slices.Concat([]Key{
 		Doc: "Interval in milliseconds between checks for expired producer IDs."},
 	{Name: "producer.id.expiration.ms", Type: Int, Default: "86400000", Min: 1, Max: math.MaxInt32,
 		Doc: "Time in milliseconds without a write after which a partition discards the state of a producer ID. " +
-			"Jumps of the wall clock do not count."},
+			"A jump of the wall clock counts only after an hour."},
 	{Name: "producer.id.min.retention.ms", Type: Int, Default: "900000", Internal: true, Min: 1, Max: math.MaxInt32,
 		Doc: "Time in milliseconds without a write after which a broker that is short of memory may evict the state " +
 			"of a producer ID. Keep it above the delivery.timeout.ms of your producers."},

@@ -17,7 +17,9 @@ type Override struct {
 
 // Overrides lists the static settings that dynamic ones override. Call it on the result of At.
 func (n *Node) Overrides() (out []Override) {
-	for _, s := range NodeSettings(n) {
+	own := *n
+	own.dynamic.replaced = nil // these values are not in the node's configuration
+	for _, s := range NodeSettings(&own) {
 		stored := &s.Synonyms[0]
 		given := slices.IndexFunc(s.Synonyms, func(s Synonym) bool { return s.Source == FromFile })
 		if stored.Source != FromBroker && stored.Source != FromBrokerDefault || given < 0 || s.Key.Type == Password {

@@ -92,14 +92,15 @@ func (n *Node) DestructiveChange(before, after Layers) string {
 	return ""
 }
 
-// layered returns the effective value of a topic property. The static configuration is this node's.
+// layered returns the effective value of a topic property. The static configuration is this node's, apart from the
+// cluster's retention defaults.
 func (n *Node) layered(l Layers, key string) string {
 	k, _ := Find(TopicKeys, key)
 	if value, ok := lookup(l.Topic, key); ok && k.checkStored(value) == nil {
 		return k.Read(value)
 	}
 	if synonym, ok := synonymOf(key); ok {
-		for _, entries := range [][]Entry{l.Broker, l.Cluster} {
+		for _, entries := range [][]Entry{l.Broker, l.Cluster, n.dynamic.replaced} {
 			if value, ok := lookup(entries, synonym); ok {
 				if k, _ := Find(NodeKeys, synonym); k.checkStored(value) == nil {
 					return topicDefaultOf(key, k.Read(value)).Value

@@ -54,7 +54,6 @@ func (n *Node) readTier(v *values) error {
 		IntervalMs: ms("remote.log.manager.task.interval.ms"),
 		BackoffMs:  ms(tierBackoffKey), BackoffMaxMs: max(ms(tierBackoffKey), ms(tierBackoffMaxKey)),
 		Backup: v.flag(BackupKey), BackupIntervalMs: ms("backup.interval.ms"),
-		BackupRetentionMs: ms("backup.retention.ms"),
 	}
 	t.readLive(v)
 	if _, err := ParseTierURL(t.URL); err != nil && t.URL != "" {
@@ -92,6 +91,7 @@ func (t *Tier) readLive(v *values) {
 		return 0
 	}
 	t.FetchWaitMs, t.ListOffsetsMs = v.long(tierFetchWaitKey), min(v.long(tierListKey), longestTierMs)
+	t.BackupRetentionMs = min(v.long(backupRetentionKey), longestTierMs)
 	t.Readers, t.FollowFromTierEnd = int(v.long(tierReadersKey)), v.flag(tierFollowKey)
 	t.CopyRate, t.FetchRate = rate(tierCopyRateKey), rate(tierFetchRateKey)
 }

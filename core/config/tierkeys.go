@@ -100,4 +100,4 @@ var tierKeys = []Key{
 
 // tierLiveKeys are the keys of Tier that can change while the broker runs.
 var tierLiveKeys = []string{tierFetchWaitKey, tierListKey, tierReadersKey, tierCopyRateKey, tierFetchRateKey,
-	tierFollowKey}
+	tierFollowKey, backupRetentionKey}

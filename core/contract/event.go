@@ -131,8 +131,8 @@ type Boot struct {
 	ProducerBytes    int64 // the share of the node's memory for producer state; 0 means no limit
 	GroupBytes       int64 // the share for groups and committed offsets; 0 means no limit
 	CompactionBytes  int64 // the share for the key map of log compaction; 0 means no limit
-	// ComparesClocks makes the node check its wall clock against those of the other nodes. It needs a monotonic clock
-	// that runs at the speed of all their wall clocks.
+	// ComparesClocks makes the node check its wall clock against those of the other nodes, and against its previous
+	// run. It needs a monotonic clock that runs at the speed of all their wall clocks.
 	ComparesClocks bool
 }
 

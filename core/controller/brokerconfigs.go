@@ -20,6 +20,12 @@ func checkBrokerConfigs(img *image.Image, name string, before, after []config.En
 	if err != nil {
 		return problem(errcode.InvalidRequest, "%s", config.KafkaText(err))
 	}
+	for _, e := range after {
+		if !slices.Contains(before, e) && config.IgnoredByOtherReleases(img, e.Key) {
+			return problem(errcode.InvalidRequest, "Cannot update these configs dynamically: [%s]. A node runs "+
+				"Apache Kafka or an earlier release, so set the property in each broker's file", e.Key)
+		}
+	}
 	for _, e := range config.ListenerEntries(after) {
 		if slices.Contains(before, e) {
 			continue

@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 
+	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/core/record"
 )
@@ -16,6 +17,8 @@ func (s *State) harden(img *image.Image, records []image.Record) []image.Record 
 	for _, r := range records {
 		c, ok := r.(*image.ConfigRecord)
 		switch {
+		case r.Type() == image.TypeRegisterBroker || r.Type() == image.TypeUnregisterBroker:
+			policy = true // see hardenForVotes
 		case ok && c.ResourceType == image.ResourceBroker && c.Name == "log.flush.interval.messages":
 			node = true // some broker's default: whose, and what it was, does not matter
 		case ok && c.ResourceType == image.ResourceBroker && c.Name == "log.cleanup.policy":
@@ -46,6 +49,15 @@ func (s *State) harden(img *image.Image, records []image.Record) []image.Record 
 		}
 	}
 	return records
+}
+
+// hardenForVotes returns the records that harden adds if the registration or removal of a broker, which follows the
+// earlier records, ends the last vote against compacting topics by default.
+func (s *State) hardenForVotes(img *image.Image, earlier []image.Record, vote image.Record) []image.Record {
+	if config.BrokersAgreeToCompact(img) || !config.BrokersAgreeToCompact(s.newElection(img, vote).img) {
+		return nil
+	}
+	return s.harden(img, append(slices.Clip(earlier), vote))[len(earlier)+1:]
 }
 
 func own(img *image.Image, topic, key string) bool {

@@ -99,8 +99,7 @@ type In struct {
 	Whose string
 }
 
-// WallForExpiry returns the wall time without the jumps of the last period. State that expires after that period must
-// be compared with it. While expiry is paused, it returns 0, at which nothing is old.
+// WallForExpiry returns the time with which to compare state that expires after a period. See env.Env.ExpiryTimeFor.
 func (in *In) WallForExpiry(periodMs int64) record.UnixMillis {
 	if in.ExpiryPaused {
 		return 0

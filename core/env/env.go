@@ -59,6 +59,7 @@ type Env struct {
 	calls       map[contract.CallID]*Call
 	leadership  leadership // the leaders at the last call of CancelDeposed
 	loads       map[contract.JobID]Continuation
+	nodeImage   *image.Image                // the image from which Node was derived
 	faultsNoted map[string]contract.Instant // when each internal error was last logged
 
 	limitsQuietUntil map[string]int64 // when NoteLimit may log each limit again
@@ -131,6 +132,8 @@ func (e *Env) KeepsLogStarts() bool { return e.Config.Tier.URL != "" && e.NodeCo
 
 // NodeConfig returns the node's configuration, including the dynamic configs in the committed metadata image.
 func (e *Env) NodeConfig() *config.Node {
-	e.Node = e.Node.At(e.Committed)
+	if e.nodeImage != e.Committed { // At visits every broker, which is too slow for each request
+		e.Node, e.nodeImage = e.Node.At(e.Committed), e.Committed
+	}
 	return e.Node
 }

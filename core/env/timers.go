@@ -40,6 +40,7 @@ const (
 	TimerVerify                           // a retry of a transaction verification
 	TimerCleaning                         // the next search for a log to compact
 	TimerProducers                        // the next check for idle producers
+	TimerSaveClock                        // the next write of the clock to the metadata directory
 	TimerPurge                            // file.delete.delay.ms of a deletion
 	TimerMoves                            // a retry of blocked moves between log directories
 	TimerScrub                            // the next read or scan of the scrubber, or the retry of a verification

@@ -45,6 +45,8 @@ type History struct {
 	// CaughtUpWith is set in the metadata directory of a restored or wiped controller that has caught up. It is the
 	// registered incarnation that never ran on this disk, and whose records the metadata log has regained.
 	CaughtUpWith record.UUID
+	// Clock is set in the metadata directory. It is the result of timer.Jumps.Save when the file was written.
+	Clock string
 }
 
 // ParseHistory reads a history file. It skips lines that it cannot read: a lost line makes a
@@ -73,6 +75,8 @@ func ParseHistory(text []byte) (h History) {
 			h.LossAccepted = value == "true"
 		case key == "caught.up.with":
 			h.CaughtUpWith, _ = record.ParseUUID(value)
+		case key == "clock":
+			h.Clock = value
 		case key == "role":
 			roles.parse(value)
 			sum = crc32.Update(sum, crc32.IEEETable, []byte(line))
@@ -106,6 +110,9 @@ func (h *History) Append(dst []byte) []byte {
 	}
 	if !h.CaughtUpWith.IsZero() {
 		dst = fmt.Appendf(dst, "caught.up.with=%v\n", h.CaughtUpWith)
+	}
+	if h.Clock != "" {
+		dst = fmt.Appendf(dst, "clock=%s\n", h.Clock)
 	}
 	if h.Stopped {
 		dst = fmt.Appendf(dst, "stopped.in=%d\n", h.StoppedIn)

@@ -40,7 +40,10 @@ type logged struct {
 	commit     bool
 }
 
-var defaultNode, _ = config.ParseNode(nil)
+var (
+	defaultNode, _        = config.ParseNode(nil)
+	shortRetentionNode, _ = config.ParseNode([]config.Entry{{Key: "offsets.retention.minutes", Value: "1"}})
+)
 
 func newBroker(t testing.TB, config Config) *broker {
 	random := prng.FromNumber(1, 1)

@@ -212,7 +212,7 @@ func TestRejectionsEndByThemselves(t *testing.T) {
 	if f.advance(coordinator.RecentRejectionMs); rejects() != "" || !f.budget.Full() {
 		t.Errorf("%q is still reported, or the share is not full", rejects())
 	}
-	f.advance(f.config.RetentionMs + f.config.RetentionCheckMs)
+	f.advance(f.in.Config.Groups.RetentionMs + f.config.RetentionCheckMs)
 	if f.budget.Used() != 0 || !f.creates("host", "app-1") {
 		t.Errorf("after the groups have expired, the budget is %+v", f.budget)
 	}

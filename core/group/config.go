@@ -15,7 +15,6 @@ type Config struct {
 	MaxSessionMs      int32 // group.max.session.timeout.ms
 	InitialDelayMs    int32 // group.initial.rebalance.delay.ms
 	OffsetMetadataMax int   // offset.metadata.max.bytes, which Kafka counts in UTF-16 units
-	RetentionMs       int64 // offsets.retention.minutes
 	RetentionCheckMs  int64 // offsets.retention.check.interval.ms
 
 	// These settings apply to the consumer protocol.
@@ -39,7 +38,6 @@ func Defaults() Config {
 		MaxSessionMs:      1_800_000,
 		InitialDelayMs:    3_000,
 		OffsetMetadataMax: 4_096,
-		RetentionMs:       7 * 24 * 3_600_000,
 		RetentionCheckMs:  600_000,
 		ConsumerMaxSize:   1<<31 - 1,
 		ConsumerSessionMs: 45_000,

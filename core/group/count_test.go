@@ -45,7 +45,7 @@ func TestCountGroupsByState(t *testing.T) {
 	b.send(&kmsg.OffsetDeleteRequest{Group: "simplest", Topics: []kmsg.OffsetDeleteRequestTopic{
 		{Topic: "alpha", Partitions: []kmsg.OffsetDeleteRequestTopicPartition{{Partition: 0}}}}})
 	b.send(&kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{"simpler", "empty"}})
-	b.advance(b.config.RetentionMs + 2*b.config.RetentionCheckMs)
+	b.advance(b.in.Config.Groups.RetentionMs + 2*b.config.RetentionCheckMs)
 	totals.Deleted, totals.Expired = totals.Deleted+3, totals.Expired+3 // the offsets of "simplest" and "simple" expire
 	if got := b.shard.Totals(); got != totals || got.Committed != 6 || got.Rebalances < 2 {
 		t.Errorf("totals are %+v, want %+v", got, totals)

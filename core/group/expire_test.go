@@ -185,17 +185,17 @@ func TestOffsetsOfUnknownTopicSurviveWhileDeletionsArePaused(t *testing.T) {
 	}
 }
 
-func TestJumpOfTheClockExpiresNoOffset(t *testing.T) {
+func TestJumpOfTheClockExpiresOffsetsOnlyAfterTheWait(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.send(commit("g", "", -1, "alpha", 0, 1))
 	b.in.Jumps = new(timer.Jumps)
 	b.in.Jumps.Observe(b.in.Mono/millisecond, int64(b.in.Wall))
 	b.in.Wall += 2 * week
 	b.in.Jumps.Observe(b.in.Mono/millisecond, int64(b.in.Wall))
-	if b.advance(week / 2); b.committed("g", "alpha", 0) != 1 {
+	if b.advance(timer.JumpWaitMs - 1); b.committed("g", "alpha", 0) != 1 {
 		t.Error("the offset has expired")
 	}
-	if b.advance(week); len(b.shard.groups) != 0 {
+	if b.advance(timer.JumpWaitMs); len(b.shard.groups) != 0 {
 		t.Error("the offset never expires")
 	}
 }

@@ -92,7 +92,7 @@ func TestShareAndStreamsGroupIDsAreReserved(t *testing.T) {
 	if len(list.Groups) != 2 || list.Groups[0].GroupType != "share" || list.Groups[1].GroupType != "streams" {
 		t.Errorf("listed %+v", list.Groups)
 	}
-	b.advance(2 * b.config.RetentionMs)
+	b.advance(2 * b.in.Config.Groups.RetentionMs)
 	if len(b.log) != before {
 		t.Errorf("%d records were written", len(b.log)-before)
 	}

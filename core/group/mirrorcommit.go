@@ -77,13 +77,13 @@ func (g *group) isMirrored(in *coordinator.In, topic string) bool {
 
 // wasRecentlyPromoted reports whether a topic was promoted within the retention time of offsets. That also protects
 // offsets that are not marked as copies: those of clients, and the copies of an earlier release.
-func (s *Shard) wasRecentlyPromoted(in *coordinator.In, topic string, now record.UnixMillis) bool {
+func wasRecentlyPromoted(in *coordinator.In, topic string, now record.UnixMillis) bool {
 	t, exists := in.Image.Topic(topic)
 	if !exists {
 		return false
 	}
 	state := in.Image.Mirrored(t.ID)
-	return state != nil && state.PromotedAt != 0 && int64(now-state.PromotedAt) < s.config.RetentionMs
+	return state != nil && state.PromotedAt != 0 && int64(now-state.PromotedAt) < in.Config.Groups.RetentionMs
 }
 
 // inheritCopies returns the records that start the retention of the copied offsets of promoted topics. It skips an

@@ -28,10 +28,10 @@ func TestRandomGroups(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		config := Defaults()
 		config.InitialDelayMs = int32(rapid.SampledFrom([]int{0, 3_000}).Draw(rt, "delay"))
-		config.RetentionMs, config.RetentionCheckMs = 60_000, 5_000
+		config.RetentionCheckMs = 5_000
 		config.MaxSize = rapid.SampledFrom([]int{2, 100}).Draw(rt, "max size")
 		w := &randomRun{t: rt, b: newBroker(t, config), model: newLogModel(), newest: map[uint64]int32{}}
-		w.b.after = w.check
+		w.b.in.Config, w.b.after = shortRetentionNode, w.check
 		for i := range rapid.IntRange(1, 6).Draw(rt, "consumers") {
 			c := &consumer{group: fmt.Sprint("g", i%2), topics: []string{[]string{"alpha", "beta"}[i%3%2]},
 				version: int16(rapid.SampledFrom([]int{3, 5, 9}).Draw(rt, "version"))}
@@ -142,7 +142,7 @@ func (w *randomRun) read() {
 				w.t.Fatal(err)
 			}
 			if l.value == nil && l.key[1] == keyOffset && !w.deleting {
-				if err := w.model.checkExpiry(l.key, w.b.in.Wall, w.b.config.RetentionMs); err != nil {
+				if err := w.model.checkExpiry(l.key, w.b.in.Wall, w.b.in.Config.Groups.RetentionMs); err != nil {
 					w.t.Fatal(err)
 				}
 			}

@@ -160,7 +160,7 @@ func TestShareMembership(t *testing.T) {
 		t.Fatalf("only member a has kept its session:\n%s", r.shard.AppendStored(nil))
 	}
 	r.in.Image = topics(t, "beta")
-	r.advance(2 * r.config.RetentionMs)
+	r.advance(2 * r.in.Config.Groups.RetentionMs)
 	if r.wantState("g", Empty); len(r.shard.groups["g"].share.initialized) > 0 {
 		t.Error("the group still lists a deleted topic")
 	}

@@ -118,9 +118,10 @@ func runSteps(t *testing.T, seed uint64, steps []uint64, verbose bool) (w *fuzzR
 	config.MaxSize, config.ConsumerMaxSize = []int{2, 1000}[seed/2%2], []int{2, 1000, 1000}[seed%3]
 	config.LargeAbove = []int{1, 100}[seed/3%2]
 	config.Upgrade, config.Downgrade = seed%7 != 0, seed%5 != 0
-	config.RetentionMs, config.RetentionCheckMs = 60_000, 5_000
+	config.RetentionCheckMs = 5_000
 	w = &fuzzRun{verbose: verbose, responseCounts: map[string]int{}, b: newBroker(fatal{t}, config), metadataOffset: 10,
 		open: map[record.ProducerID]bool{}}
+	w.b.in.Config = shortRetentionNode
 	w.b.slack = 4 * maxStringBytes // a member with a long ID is removed even if the batch limit has been lowered
 	none, one, two := "", "i0", "i1"
 	w.static = []*string{nil, &one, &one, &one, &two, &two, &one, &two, &two, &none}

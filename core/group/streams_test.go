@@ -303,7 +303,7 @@ func TestEmptyStreamsGroupExpires(t *testing.T) {
 	m := b.thread("one", "p")
 	m.sendHeartbeat()
 	b.wantCode("a commit", commit("app", "one", m.epoch, "alpha", 0, 7), errcode.None)
-	b.in.Wall += record.UnixMillis(b.config.RetentionMs)
+	b.in.Wall += record.UnixMillis(b.in.Config.Groups.RetentionMs)
 	for range b.config.RetentionCheckMs/40_000 + 1 {
 		b.advance(40_000)
 		m.sendHeartbeat()

@@ -33,6 +33,9 @@ func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (co
 		l.histories = append(l.histories, history{History: h})
 		committed = max(committed, h.MetadataEnd)
 	}
+	if l.Clock.Compared {
+		l.ResumeClock(l.histories[contract.MetadataDir].Clock)
+	}
 	previous := l.histories[contract.MetadataDir].Last()
 	anyClean := slices.ContainsFunc(dirs, func(d contract.Dir) bool { return d.Clean })
 	for i := range l.histories {
@@ -67,6 +70,9 @@ func (l *Dirs) storeHistory(dir stream.DirID) {
 	h := &l.histories[dir]
 	h.version++
 	h.rolesDue = false
+	if dir == contract.MetadataDir && l.Clock.Compared {
+		h.Clock = l.ClockJumps.Save(l.NowMs())
+	}
 	l.BeginWait(dir, historyLog(dir), record.Offset(h.version), demotion.Synced)
 	l.Effects.Stores = append(l.Effects.Stores, contract.Store{
 		Slot: contract.Slot{Dir: dir, Name: evidence.HistoryFile}, Version: h.version, Bytes: h.Append(nil)})

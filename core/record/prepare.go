@@ -78,7 +78,10 @@ type Preparer struct {
 	Codec   Codec
 	Schemas SchemaChecker // for policies with schema validation
 	Keep    int           // the largest buffer kept between calls, in bytes; 0: maxScratch
-	scratch []byte
+	// ClockAheadMs is how far the node's own clock is ahead of the time that Prepare gets, which may be that of other
+	// nodes. Either can be the right one, so a timestamp is valid if it suits one of them or lies in between.
+	ClockAheadMs int64
+	scratch      []byte
 }
 
 // maxScratch is the largest buffer that a Preparer keeps unless told otherwise.
@@ -121,7 +124,7 @@ func (pr *Preparer) keylessFirst(p *Policy, wall UnixMillis, b *Batch) *Refusal 
 	if refusal != nil {
 		return refusal
 	}
-	_, refusal = checkRecords(p, wall, b, raw, nil)
+	_, refusal = pr.checkRecords(p, wall, b, raw, nil)
 	if refusal != nil && p.LogAppendTime && refusal.Records != nil &&
 		len(refusal.Records) < min(int(b.Count), maxRecordErrors) {
 		return nil
@@ -286,10 +289,11 @@ func (pr *Preparer) recompress(p *Policy, b *Batch, raw []byte) *Refusal {
 
 // checkRecords parses every record of b, from first byte to last, and returns the highest of their timestamps.
 // schemas is nil unless the topic validates schemas.
-func checkRecords(p *Policy, wall UnixMillis, b *Batch, raw []byte,
+func (pr *Preparer) checkRecords(p *Policy, wall UnixMillis, b *Batch, raw []byte,
 	schemas *schemaWalk) (highest UnixMillis, refusal *Refusal) {
 	highest = NoTimestamp
-	low, high := p.bounds(wall)
+	low, _ := p.bounds(wall + UnixMillis(min(pr.ClockAheadMs, 0)))
+	_, high := p.bounds(wall + UnixMillis(max(pr.ClockAheadMs, 0)))
 	pos := 0
 	for i := int32(0); i < b.Count; i++ {
 		timestampDelta, offsetDelta, hasKey, next, ok := skimShort(raw, pos, schemas)

@@ -149,7 +149,7 @@ func (w *schemaWalk) checkSide(s *schemaSide) SchemaVerdict {
 // checkWithSchemas is checkRecords plus the schema validation that the policy requires.
 func (pr *Preparer) checkWithSchemas(p *Policy, wall UnixMillis, b *Batch, raw []byte) (UnixMillis, *Refusal) {
 	if !p.Schemas.Enabled() {
-		return checkRecords(p, wall, b, raw, nil)
+		return pr.checkRecords(p, wall, b, raw, nil)
 	}
 	if pr.Schemas == nil {
 		return 0, refuse(errcode.InvalidRecord, "the topic requires schema validation, which this broker does not "+
@@ -158,5 +158,5 @@ func (pr *Preparer) checkWithSchemas(p *Policy, wall UnixMillis, b *Batch, raw [
 	w := schemaWalk{checker: pr.Schemas, policy: p.Schemas}
 	w.key.validated, w.value.validated = p.Schemas.Key != NotValidated, p.Schemas.Value != NotValidated
 	w.key.lastPrefix, w.value.lastPrefix = noPrefix, noPrefix
-	return checkRecords(p, wall, b, raw, &w)
+	return pr.checkRecords(p, wall, b, raw, &w)
 }

@@ -40,7 +40,7 @@ func (l *Logs) deleteOldSegments(rep *Replica) {
 		l.DeletionsPaused() {
 		return
 	}
-	start, rest, ok := rep.ExpiresBelow(l.HoldLimit(rep), l.ExpiryTime())
+	start, rest, ok := rep.ExpiresBelow(l.HoldLimit(rep), l.ExpiryTimeFor(rep.Retention.Ms))
 	if !ok {
 		return
 	}

@@ -153,7 +153,7 @@ func (l *Logs) DeleteStoredSegments(rep *Replica, confirmed record.Offset) (unco
 	}
 	limit, start := min(rep.Pointer.End, rep.ReadEnd()), rep.Start
 	if rep.Tiering.On {
-		start = rep.Expired(rep.LocalRetention(), l.ExpiryTime(), limit)
+		start = rep.Expired(rep.LocalRetention(), l.ExpiryTimeFor(rep.LocalRetention().Ms), limit)
 	}
 	damaged := len(rep.Lost) > 0
 	if damaged && rep.Pointer.Damaged == 0 && (!rep.Incomplete || len(rep.Assigned().Replicas) == 1) {

@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/base/prng"
 	"odradek/core/base/timer"
+	"odradek/core/config"
 	"odradek/core/coordinator"
 	"odradek/core/errcode"
 	"odradek/core/image"
@@ -41,8 +42,9 @@ type fataler interface {
 func newBroker(t fataler, version int16) *broker {
 	random := prng.FromNumber(1, 1)
 	b := &broker{t: t, responses: map[uint64]kmsg.Response{},
-		config: Config{MaxTimeoutMs: 900_000, ExpirationMs: 7 * 86_400_000, ExpiryCheckMs: 3_600_000, MaxOpen: 3}}
+		config: Config{MaxTimeoutMs: 900_000, ExpiryCheckMs: 3_600_000, MaxOpen: 3}}
 	b.in = coordinator.In{Mono: 1, Wall: 1_700_000_000_000, Random: &random, MaxBatch: 1 << 20, NextID: 1000, Epoch: 5}
+	b.in.Config = &config.Node{Transactions: config.Transactions{ExpirationMs: 7 * 86_400_000}}
 	b.setVersion(version, "alpha", "beta", "__consumer_offsets")
 	b.shard = New(b.config)
 	b.out = coordinator.NewOut(b.shard, 0)

@@ -30,7 +30,7 @@ func TestNewIDsAreLimitedByMemory(t *testing.T) {
 	if b.failover(); len(b.shard.ids) != stored {
 		t.Errorf("%d of %d IDs were loaded", len(b.shard.ids), stored)
 	}
-	b.advance(b.config.ExpirationMs + 2*b.config.ExpiryCheckMs)
+	b.advance(b.in.Config.Transactions.ExpirationMs + 2*b.config.ExpiryCheckMs)
 	if _, code = b.initialize("new"); code != errNone || budget.Used() > 2*idBytes {
 		t.Errorf("after the expiry, a new ID got %v at %d bytes", code, budget.Used())
 	}

@@ -14,10 +14,11 @@ func (s *Shard) expiryDue(in *coordinator.In, out *coordinator.Out) {
 		next(in.Mono + retryMs*millisecond)
 		return
 	}
-	now := in.WallForExpiry(s.config.ExpirationMs)
+	expirationMs := in.Config.Transactions.ExpirationMs
+	now := in.WallForExpiry(expirationMs)
 	more := coordinator.Sweep(&s.order, &s.sweep, s.config.Limits.Of(idsPerStep), func(t *transaction) {
 		in.Whose = t.id
-		if t.state == Ongoing || t.state.decided() || int64(now-t.updated) < s.config.ExpirationMs {
+		if t.state == Ongoing || t.state.decided() || int64(now-t.updated) < expirationMs {
 			return
 		}
 		out.Write(coordinator.Write{Scope: t.scope, Producer: coordinator.NoProducer,

@@ -196,7 +196,7 @@ func TestTransactionalIDExpiry(t *testing.T) {
 		}
 		b.put(state.String(), d)
 	}
-	b.advance(b.config.ExpirationMs - 1)
+	b.advance(b.in.Config.Transactions.ExpirationMs - 1)
 	if len(b.shard.ids) != 6 {
 		t.Fatalf("%d ids are left too early", len(b.shard.ids))
 	}
@@ -211,14 +211,15 @@ func TestJumpOfTheClockExpiresNoTransactionalID(t *testing.T) {
 	d := storedIn(Empty)
 	d.updated = b.in.Wall
 	b.put("id", d)
+	b.advance(b.config.ExpiryCheckMs - 1) // the next check falls into the wait
 	b.in.Jumps = new(timer.Jumps)
 	b.in.Jumps.Observe(b.in.Mono/millisecond, int64(b.in.Wall))
-	b.in.Wall += record.UnixMillis(b.config.ExpirationMs)
+	b.in.Wall += record.UnixMillis(b.in.Config.Transactions.ExpirationMs)
 	b.in.Jumps.Observe(b.in.Mono/millisecond, int64(b.in.Wall))
-	if b.advance(b.config.ExpiryCheckMs); len(b.shard.ids) != 1 {
+	if b.advance(timer.JumpWaitMs - 1); len(b.shard.ids) != 1 {
 		t.Error("the ID has expired")
 	}
-	if b.advance(b.config.ExpirationMs); len(b.shard.ids) != 0 {
+	if b.advance(b.config.ExpiryCheckMs); len(b.shard.ids) != 0 {
 		t.Error("the ID never expires")
 	}
 }

@@ -39,6 +39,11 @@ var configEvents = []Event{
 		Description: "a configuration property has a valid value that can cause data loss",
 		Action: "Change the property named in the `key` field, unless you accept the risk that the `why` " +
 			"field describes."},
+	{Msg: "retention-default-replaced", Level: slog.LevelWarn, Fields: "key static applied",
+		Description: "this node applies the cluster's value of a retention default, because its own configuration " +
+			"omits the key, or would delete more than the other brokers",
+		Action: "See [Brokers disagree on " +
+			"retention](../operations/troubleshooting.md#brokers-disagree-on-retention)."},
 	{Msg: "a static setting has no effect: a dynamic one in the cluster metadata overrides it", Level: slog.LevelWarn,
 		Fields: "key dynamic static broker command hint",
 		Description: "a dynamic configuration value stored in the cluster overrides the value in this node's static " +

@@ -233,6 +233,11 @@ var stateEvents = []Event{
 		Action:      "See [Clocks disagree](../operations/troubleshooting.md#clocks-disagree)."},
 	{Msg: "clock-accepted", Level: slog.LevelInfo,
 		Description: "the other nodes no longer contradict this node's clock, so it has resumed deletion by time"},
+	{Msg: "clock-jumped", Level: slog.LevelInfo, Fields: "ahead-ms wait-ms",
+		Description: "the clock has jumped forward, or is far ahead of the node's last run, so deletion by time " +
+			"ignores the difference for up to an hour",
+		Action: "If the time is wrong, [correct it](../operations/troubleshooting.md#clock-jumps-forward) within " +
+			"that hour."},
 	{Msg: "metadata-conflict", Level: slog.LevelError, Fields: "node committed from remedy",
 		Description: "this node and another node have committed different cluster metadata",
 		Action:      "See [Node has outdated data](../operations/recovery.md#node-has-outdated-data)."},

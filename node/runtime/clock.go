@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"odradek/core"
+	"odradek/core/base/timer"
 	"odradek/core/record"
 	"odradek/internal/base/trouble"
 )
@@ -17,6 +18,8 @@ func (n *Node) publishClock() {
 	if n.core.Clock.View != n.clockView() {
 		n.health.clock.Store(new(n.core.Clock.View))
 	}
+	n.health.clockMismatchLasts.Store(n.core.Clock.MismatchLasts)
+	n.health.expiryOriginMs.Store(int64(n.core.ExpiryTime()) - n.core.NowMs())
 }
 
 func (n *Node) clockView() core.ClockView {
@@ -33,16 +36,23 @@ func (n *Node) wall() record.UnixMillis { return n.clockView().Time(n.now()) }
 // waits for the core.
 func (n *Node) ClusterTime() time.Time { return time.UnixMilli(int64(n.wall())) }
 
-// ExpiryPaused reports whether deletion by time is paused, because the other nodes have not confirmed this node's
-// clock. It never waits for the core.
-func (n *Node) ExpiryPaused() bool { return n.clockView().Check(n.now()).Pauses() }
+// ExpiryPaused reports whether nothing must be deleted by this node's clock, because the other nodes have not confirmed
+// it, or because it has jumped recently. It never waits for the core, and notices a jump before the core does.
+func (n *Node) ExpiryPaused() bool {
+	now := n.now()
+	expiryTime := n.health.expiryOriginMs.Load() + time.Duration(now.Mono).Milliseconds()
+	return n.clockView().Check(now).Pauses() || int64(now.Wall)-expiryTime >= timer.MinJumpMs
+}
 
 // clockTroubles returns the problems with the clocks of this node and of the active controller.
 func (n *Node) clockTroubles() (list []trouble.Trouble) {
 	id, view, now := int32(n.cfg.NodeID), n.clockView(), n.now()
+	lasts := n.health.clockMismatchLasts.Load()
 	switch view.Check(now) {
 	case core.ClockWrong:
-		list = append(list, trouble.WrongClock(id, time.Duration(view.AheadMs(now))*time.Millisecond))
+		if lasts {
+			list = append(list, trouble.WrongClock(id, time.Duration(view.AheadMs(now))*time.Millisecond))
+		}
 	case core.ClockDisputed:
 		if n.cfg.Broker { // a controller learns of no correction once it is no longer active
 			list = append(list, trouble.DisputedClock(id, time.UnixMilli(int64(now.Wall))))
@@ -52,7 +62,7 @@ func (n *Node) clockTroubles() (list []trouble.Trouble) {
 			list = append(list, trouble.UncheckedClock(id))
 		}
 	}
-	if view.ControllerAheadMs != 0 && view.Controller != n.cfg.NodeID {
+	if lasts && view.ControllerAheadMs != 0 && view.Controller != n.cfg.NodeID {
 		ahead := time.Duration(view.ControllerAheadMs) * time.Millisecond
 		list = append(list, trouble.WrongClock(int32(view.Controller), ahead))
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"odradek/core"
+	"odradek/core/config"
 	"odradek/core/controller/demotion"
 	"odradek/internal/base/trouble"
 )
@@ -37,6 +38,9 @@ type health struct {
 	busiest  busiest
 	blocked  atomic.Bool // see watchCore
 	clock    atomic.Pointer[core.ClockView]
+
+	clockMismatchLasts atomic.Bool
+	expiryOriginMs     atomic.Int64 // the core's ExpiryTime minus the monotonic time
 
 	doubts atomic.Pointer[[]*doubt]
 	losses losses
@@ -145,6 +149,9 @@ func (n *Node) reportedTroubles() (list []trouble.Trouble) {
 	journals, holes := n.doubtTroubles()
 	list = slices.Concat(n.demotionTroubles(), n.healingStatus().Troubles(), journals, holes,
 		n.health.losses.list(), n.policyTroubles(), n.tableTroubles(), n.clockTroubles(), n.inodeTroubles())
+	for _, d := range config.RetentionDisputes(n.Image()) {
+		list = append(list, trouble.DisputedRetention(d.Key, d.Applied, d.Votes))
+	}
 	if n.health.delaysProducers.Load() {
 		list = append(list, trouble.DelaysProducers(int32(n.cfg.NodeID)))
 	}

@@ -9,7 +9,7 @@ import (
 	"odradek/core/record"
 )
 
-// warnOverrides logs a warning for each static setting that a dynamic one overrides.
+// warnOverrides logs a warning for each static setting that a dynamic one, or the cluster's retention, overrides.
 func (n *Node) warnOverrides() {
 	img := n.Image()
 	bootstrap, secured := adminAddress(img, n.cfg.NodeID)
@@ -21,6 +21,9 @@ func (n *Node) warnOverrides() {
 		n.log.Warn("a static setting has no effect: a dynamic one in the cluster metadata overrides it",
 			"key", o.StaticKey, "dynamic", o.Key+"="+o.Dynamic, "static", o.Key+"="+o.Static,
 			"broker", cmp.Or(o.Broker, "all"), "command", o.Command(bootstrap), "hint", hint)
+	}
+	for _, r := range n.cfg.At(img).ReplacedRetention() {
+		n.log.Warn("retention-default-replaced", "key", r.Key, "static", r.Own, "applied", r.Applied)
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"odradek/core"
+	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/internal/base/system"
 	"odradek/net/codec"
@@ -118,8 +120,8 @@ func (n *Node) lockLarge() *large {
 }
 
 // prepare prepares one batch. The caller has locked the worker.
-func (l *large) prepare(p *record.Policy, schemas record.SchemaChecker, now record.UnixMillis, data []byte,
-	frame record.FrameID) (record.Batch, *record.Refusal) {
+func (l *large) prepare(p *record.Policy, schemas record.SchemaChecker, clock core.ClockView, now contract.Now,
+	data []byte, frame record.FrameID) (record.Batch, *record.Refusal) {
 	if l.memory == nil {
 		l.memory = system.Reserve(largeBuffer) // without it the heap serves
 	}
@@ -128,7 +130,7 @@ func (l *large) prepare(p *record.Policy, schemas record.SchemaChecker, now reco
 	l.work.Use(l.memory)
 	defer l.work.Use(nil)
 	defer l.drop.Reset(largeKept)
-	return l.work.Prepare(p, now, data, frame)
+	return clock.Prepare(&l.work.Preparer, p, now, data, frame)
 }
 
 // decoderSlots limits how many large compressed batches are validated at a time: one per core for a single principal.
@@ -154,7 +156,7 @@ func (n *Node) prepareOnce(p *record.Policy, data []byte, frame record.FrameID) 
 	hasSlot := n.decoders.acquireFor(p.Producer, data)
 	pr := n.prepares.Get().(*preparation)
 	pr.beyond, pr.Schemas = false, n.checkerFor(p, false)
-	b, refusal := pr.Prepare(p, n.wall(), data, frame)
+	b, refusal := n.clockView().Prepare(&pr.Preparer, p, n.now(), data, frame)
 	beyond := pr.beyond
 	n.prepares.Put(pr)
 	if hasSlot {
@@ -166,7 +168,7 @@ func (n *Node) prepareOnce(p *record.Policy, data []byte, frame record.FrameID) 
 	n.heavy.DoChecked(p.Producer, func() (ordinary bool) {
 		worker := n.lockLarge()
 		defer worker.mu.Unlock()
-		b, refusal = worker.prepare(p, n.checkerFor(p, false), n.wall(), data, frame)
+		b, refusal = worker.prepare(p, n.checkerFor(p, false), n.clockView(), n.now(), data, frame)
 		return refusal == nil && worker.work.size <= int(p.MaxMessageBytes) // the topic would take it uncompressed
 	})
 	return b, refusal
@@ -180,7 +182,7 @@ func (n *Node) prepareLight(p *record.Policy, data []byte, frame record.FrameID)
 	pr := n.lights.Get().(*preparation)
 	defer n.lights.Put(pr)
 	pr.beyond, pr.light, pr.Schemas = false, true, n.checkerFor(p, true)
-	b, refusal = pr.Prepare(p, n.wall(), data, frame)
+	b, refusal = n.clockView().Prepare(&pr.Preparer, p, n.now(), data, frame)
 	if later = pr.beyond || refusal != nil && refusal.UnknownSchema; !later {
 		n.countValidation(p, refusal)
 	}

@@ -69,6 +69,14 @@ func (v View) Time(now contract.Now) record.UnixMillis {
 	return now.Wall - record.UnixMillis(v.AheadMs(now))
 }
 
+// Prepare validates a produced batch. It accepts timestamps by this node's clock as well as by the agreed time, which
+// is outdated for a moment when all clocks step together, and wrong if most clocks are.
+func (v View) Prepare(pr *record.Preparer, p *record.Policy, now contract.Now, data []byte,
+	frame record.FrameID) (record.Batch, *record.Refusal) {
+	pr.ClockAheadMs = v.AheadMs(now)
+	return pr.Prepare(p, v.Time(now), data, frame)
+}
+
 // adopt applies the result of a comparison. A comparison without a majority does not refute an earlier agreement.
 func (v *View) adopt(state State, originMs int64) {
 	inconclusive := state == Awaited || state == Disputed

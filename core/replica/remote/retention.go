@@ -11,8 +11,8 @@ import (
 
 // cutoff returns the timestamp below which a partition's records have expired.
 func (h *Host) cutoff(p *partitionState) record.UnixMillis {
-	if ms := p.rep.Retention.Ms; ms >= 0 && ms < int64(h.ExpiryTime()) {
-		return h.ExpiryTime() - record.UnixMillis(ms)
+	if ms := p.rep.Retention.Ms; ms >= 0 && ms < int64(h.ExpiryTimeFor(ms)) {
+		return h.ExpiryTimeFor(ms) - record.UnixMillis(ms)
 	}
 	return math.MinInt64
 }
@@ -31,7 +31,7 @@ func (h *Host) expiredLocally(p *partitionState) record.Offset {
 		limits.Ms = -1
 	}
 	end := min(rep.HighWatermark(), h.replica.HoldLimit(rep))
-	if start := rep.Expired(limits, h.ExpiryTime(), end); start > rep.Start && start >= pointer.End {
+	if start := rep.Expired(limits, h.ExpiryTimeFor(limits.Ms), end); start > rep.Start && start >= pointer.End {
 		return start
 	}
 	return 0

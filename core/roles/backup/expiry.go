@@ -23,7 +23,7 @@ type expiry struct {
 
 // tick advances the expiry clock while any restore point has been superseded by a newer one.
 func (h *Host) tick(b *tier.Backup) {
-	x, cfg, now := &h.coordinator.expiry, &h.Config.Tier, h.NowMs()
+	x, cfg, now := &h.coordinator.expiry, &h.NodeConfig().Tier, h.NowMs()
 	if !x.seen || x.clock != b.Clock {
 		x.seen, x.clock, x.seenAt, x.sentAt = true, b.Clock, now, 0
 	}

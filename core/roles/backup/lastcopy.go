@@ -37,7 +37,7 @@ func (x *expiryCheck) advanceTo(oldest int64) {
 
 // horizon returns the number below which restore points have expired.
 func (h *Host) horizon(b *tier.Backup) int64 {
-	return min(b.Horizon(h.Config.Tier.BackupRetentionMs), b.Current(!h.Config.Tier.Backup))
+	return min(b.Horizon(h.NodeConfig().Tier.BackupRetentionMs), b.Current(!h.Config.Tier.Backup))
 }
 
 // checkExpired starts the next check if that is due.

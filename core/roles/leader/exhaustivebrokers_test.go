@@ -66,7 +66,8 @@ func coordinatorBuilder(t *testing.T, c *transactionCase) func() *coordinatorAct
 	img := transactionImage(parts.New(t), c.version)
 	return func() *coordinatorActor {
 		a := &coordinatorActor{in: coordinator.In{Mono: 1, Wall: 1, Image: img, MaxBatch: 1 << 20, NextID: 7},
-			config: txn.Config{MaxTimeoutMs: 60_000, ExpirationMs: 1 << 40, MaxOpen: 1, FirstEpoch: c.firstEpoch}}
+			config: txn.Config{MaxTimeoutMs: 60_000, MaxOpen: 1, FirstEpoch: c.firstEpoch}}
+		a.in.Config = &config.Node{Transactions: config.Transactions{ExpirationMs: 1 << 40}}
 		a.load()
 		return a
 	}

@@ -54,7 +54,7 @@ func (h *Host) groupConfig() group.Config {
 	return group.Config{MaxSize: g.MaxSize, MinSessionMs: g.MinSessionMs, MaxSessionMs: g.MaxSessionMs,
 		InitialDelayMs: g.InitialDelayMs, OffsetMetadataMax: g.MetadataMax,
 		ConsumerMaxSize: g.ConsumerMaxSize, ConsumerSessionMs: g.ConsumerSessionMs, ConsumerBeatMs: g.ConsumerBeatMs,
-		RetentionMs: g.RetentionMs, RetentionCheckMs: g.RetentionCheckMs,
+		RetentionCheckMs: g.RetentionCheckMs,
 		ConsumerAssignMs: g.ConsumerAssignMs, LargeAbove: g.LargeAbove, Assignors: g.Assignors, Upgrade: g.Upgrade,
 		Downgrade:      g.Downgrade,
 		RegexRefreshMs: g.RegexRefreshMs, ClassicOnly: g.ClassicOnly, Limits: h.Config.Limits,

@@ -37,7 +37,7 @@ var transactionKind = coordinatorKind{
 
 func (h *Host) transactionConfig() txn.Config {
 	t := &h.Config.Transactions
-	return txn.Config{MaxTimeoutMs: t.MaxTimeoutMs, ExpirationMs: t.ExpirationMs, ExpiryCheckMs: t.ExpiryCheckMs,
+	return txn.Config{MaxTimeoutMs: t.MaxTimeoutMs, ExpiryCheckMs: t.ExpiryCheckMs,
 		MaxOpen: h.Config.Limits.Of(txn.DefaultMaxOpen), FirstEpoch: t.FirstEpoch, Limits: h.Config.Limits,
 		TimeoutCheckMs: t.TimeoutCheckMs, Budget: h.GroupBudget()}
 }
