@@ -12,6 +12,7 @@ import (
 // WrongClock is an error of days in a node's wall clock.
 type WrongClock struct {
 	By    record.UnixMillis
+	Since Time // when the clock was last right
 	Until Time
 	Life  uint32 // if not 0, only this process of the node has the error
 }
@@ -22,6 +23,38 @@ func (n *Node) clockError() record.UnixMillis {
 		return c.By
 	}
 	return 0
+}
+
+// Set replaces the error of a clock at the time now.
+func (c *WrongClock) Set(next WrongClock, now Time) {
+	if next.Since = now; now < c.Until {
+		next.Since = c.Since
+	}
+	*c = next
+}
+
+// mayTrustWrongClock reports whether the node may use its wrong clock for data that is kept for periodMs. That is so if
+// it is alone, and has waited for that period.
+func (n *Node) mayTrustWrongClock(periodMs int64) bool {
+	return len(n.W.Nodes) == 1 && int64((n.W.Now-n.WrongClock.Since)/Millisecond)+1 >= periodMs
+}
+
+// checkOwnClockIsValid checks that a broker whose clock the other nodes contradict accepts a record with the time of
+// that clock (oracle clock). The broker cannot know which time is right.
+func (n *Node) checkOwnClockIsValid() {
+	now, policy := n.systemTime(), record.DefaultPolicy()
+	if n.P.clock.AheadMs(now) == 0 {
+		return
+	}
+	policy.TimestampBeforeMaxMs = policy.TimestampAfterMaxMs
+	var builder record.Builder
+	builder.Reset(record.PlainSpec(0))
+	builder.Append(now.Wall, nil, nil, nil)
+	batch, _ := builder.Build(nil)
+	if _, refusal := n.P.clock.Prepare(&n.P.prepare, &policy, now, batch.Data, record.NoFrame); refusal != nil {
+		n.W.Fail(Liveness, "clock", fmt.Sprintf("%s rejects a record with the time of its own clock: %s", n.Name,
+			refusal.Message))
+	}
 }
 
 // systemTime returns the uncorrected reading of the node's clocks.
@@ -49,7 +82,12 @@ const resumesWithin = 5 * Second
 func (n *Node) checkClock() {
 	w, p := n.W, n.P
 	for i := range p.Fx.Jobs {
-		if job := &p.Fx.Jobs[i]; job.Kind == contract.JobCompact && n.clockError() != 0 {
+		job := &p.Fx.Jobs[i]
+		if job.Kind != contract.JobCompact || n.clockError() == 0 {
+			continue
+		}
+		ignoresJump := len(w.Nodes) == 1 && job.Compact.Now < n.rightWall()+n.clockError()/2
+		if !ignoresJump && !n.mayTrustWrongClock(job.Compact.RetentionMs) {
 			w.Fail(Correctness, "R9", fmt.Sprintf("%s began a compaction although its clock is wrong", n.Name))
 		}
 	}

@@ -86,6 +86,9 @@ func (f findings) Retention(node record.NodeID, topic string, partition int32) o
 	if n.P.View.Image != nil {
 		r.Ms, r.Bytes = n.retention(topic)
 	}
+	if n.clockError() > 0 && n.mayTrustWrongClock(r.Ms) {
+		r.Now = n.wall()
+	}
 	return r
 }
 

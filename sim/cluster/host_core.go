@@ -97,6 +97,7 @@ func (n *Node) step(ev *contract.Event) {
 	n.observe(ev)
 	if !p.Core.Released() {
 		n.checkClock()
+		n.checkDefaultRetention()
 	}
 	n.settleFrame(ev)
 	n.carryOut()
@@ -298,10 +299,11 @@ func (n *Node) readExtents() [][][]byte {
 // prepare runs record.Prepare on a connection's behalf.
 func (n *Node) prepare(policy *record.Policy, data []byte, frame record.FrameID) (record.Batch, *record.Refusal) {
 	if !n.W.Cfg.BlackBox {
+		n.checkOwnClockIsValid()
 		validation.CheckPrepare(findings{n.W}, data, func(batch []byte) bool {
-			_, refusal := n.P.prepare.Prepare(policy, n.wall(), batch, record.NoFrame)
+			_, refusal := n.P.clock.Prepare(&n.P.prepare, policy, n.systemTime(), batch, record.NoFrame)
 			return refusal == nil
 		})
 	}
-	return n.P.prepare.Prepare(policy, n.wall(), data, frame)
+	return n.P.clock.Prepare(&n.P.prepare, policy, n.systemTime(), data, frame)
 }

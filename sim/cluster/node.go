@@ -41,6 +41,8 @@ type Node struct {
 	P     *process // nil: none runs
 
 	WrongClock WrongClock
+
+	RetentionMistake RetentionMistake
 	// Life counts starts and ends of processes. Events carry it: what was meant for a process that has ended
 	// does not happen.
 	Life        uint32

@@ -38,6 +38,7 @@ func (n *Node) recoverDirs() ([]contract.Event, error) {
 	n.ids.Bytes(boot.Seed[:])
 	promptAborts := []contract.KeyValue{{Key: config.TimeoutCheckKey, Value: "1"}} // The oracles expect no delay.
 	boot.Config = slices.Concat(n.identity(), n.W.Opt.Node, n.Settings, promptAborts)
+	boot.Config = n.RetentionMistake.apply(boot.Config)
 	if n.W.Opt.Nodes[n.ID].Kafkas {
 		boot.Config = append(boot.Config, scenario.KafkaHeartbeatTiming()...)
 	}

@@ -42,20 +42,26 @@ func (n *Node) look(topic string, partition int32) (core.PartitionState, bool) {
 
 // retention returns what a topic is to keep.
 func (n *Node) retention(topic string) (ms, size int64) {
-	ms, size = -1, -1
-	for _, kv := range n.W.Opt.Node {
-		switch kv.Key {
-		case "log.retention.ms":
-			ms, _ = strconv.ParseInt(kv.Value, 10, 64)
-		case "log.retention.bytes":
-			size, _ = strconv.ParseInt(kv.Value, 10, 64)
-		}
-	}
+	ms, size = n.defaultRetention()
 	if v, ok := n.P.View.Image.ConfigValue(image.ResourceTopic, topic, "retention.ms"); ok {
 		ms, _ = strconv.ParseInt(v, 10, 64)
 	}
 	if v, ok := n.P.View.Image.ConfigValue(image.ResourceTopic, topic, "retention.bytes"); ok {
 		size, _ = strconv.ParseInt(v, 10, 64)
+	}
+	return ms, size
+}
+
+// defaultRetention returns the limits that the scenario gives to all nodes.
+func (n *Node) defaultRetention() (ms, size int64) {
+	ms, size = -1, -1
+	for _, kv := range n.W.Opt.Node {
+		switch kv.Key {
+		case defaultRetentionKey:
+			ms, _ = strconv.ParseInt(kv.Value, 10, 64)
+		case "log.retention.bytes":
+			size, _ = strconv.ParseInt(kv.Value, 10, 64)
+		}
 	}
 	return ms, size
 }

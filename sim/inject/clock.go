@@ -17,6 +17,9 @@ func (w *Injector) setWrongClock(b *cluster.Strike) bool {
 	if w.Opt.Profile.Release != nil { // The bridge does not expose whether a released core trusts its clock.
 		return false
 	}
+	if w.Opt.Groups.WallSpeed > 1 { // The nodes then trust their clocks.
+		return false
+	}
 	n := b.N
 	for _, other := range w.Nodes {
 		if other.WrongClock.By != 0 {
@@ -32,7 +35,7 @@ func (w *Injector) setWrongClock(b *cluster.Strike) bool {
 		}
 		wrong.Life = n.Life
 	}
-	n.WrongClock = wrong
+	n.WrongClock.Set(wrong, w.Now)
 	w.Note(n.Name, fmt.Sprintf("operator: the wall clock is wrong by %d days", days))
 	if n.Serving() && n.Cfg.Broker {
 		w.Reach(mark.WrongClockOnBroker)

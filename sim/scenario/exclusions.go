@@ -28,8 +28,7 @@ func restores() []string {
 // needsSeveralNodes returns the features and faults that a single node cannot have.
 func needsSeveralNodes() []string {
 	return slices.Concat(named(amongKinds...), restores(),
-		named(LimitedBandwidth, SwappedAddresses, StaleDNS, ReadinessRollout, RollingChange, WrongClock,
-			MetadataDamaged),
+		named(LimitedBandwidth, SwappedAddresses, StaleDNS, ReadinessRollout, RollingChange, MetadataDamaged),
 		[]string{severalNodes, "voter changes", "dynamic quorum", "no eligible leader replicas", "permanent faults",
 			"targeted faults", "replicated topics", "preferred elections", "reassignments"})
 }

@@ -78,7 +78,7 @@ const (
 	RollingChange     // like ReadinessRollout, but each node also gets a new setting
 	JournalReuseCut   // the power fails during the first write over an old part of a journal
 	RestoredPartition // one partition's directory is restored from a backup
-	WrongClock        // the wall clock of one node of a cluster is wrong by days
+	WrongClock        // the wall clock of one node is wrong by days
 	SegmentLost       // a closed segment is removed or cut short while the node is down
 
 	StorageFault    // any file of a partition is damaged in any way; only in the storage profile

@@ -119,6 +119,9 @@ func generateOperatorFaults(rng *prng.Source, o *Options) {
 		o.set("log.retention.check.interval.ms", "200")
 		o.set("offsets.retention.check.interval.ms", "200")
 	}
+	if o.Faults[RollingChange] > 0 { // a line that an operator can lose; a scenario's own value follows and wins
+		o.Node = slices.Insert(o.Node, 0, contract.KeyValue{Key: "log.retention.ms", Value: "648000000"})
+	}
 	if o.Faults[MetadataDamaged] > 0 { // only corruption below the recovery point differs from a torn write
 		o.set("log.flush.offset.checkpoint.interval.ms", "200")
 	}
@@ -132,7 +135,7 @@ func (k FaultKind) appliesTo(o *Options) bool {
 	switch k {
 	case RestoredBackup, RestoredSnapshot, WipedInService, RestoredPartition:
 		return o.BrokerCount() > 1
-	case LimitedBandwidth, SwappedAddresses, StaleDNS, ReadinessRollout, RollingChange, WrongClock, MetadataDamaged:
+	case LimitedBandwidth, SwappedAddresses, StaleDNS, ReadinessRollout, RollingChange, MetadataDamaged:
 		return len(o.Nodes) > 1
 	case StorageFault:
 		return false
