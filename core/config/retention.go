@@ -37,7 +37,10 @@ const (
 var policyTexts = [...]string{"", "delete", "compact", "compact,delete"}
 
 // builtInRetention applies to a cluster whose brokers have never set the keys.
-var builtInRetention, _ = (&Node{}).staticRetention()
+var builtInRetention = retention{policyDeletes, 7 * dayMs, -1, sameAsRetention, sameAsRetention, dayMs, 0,
+	7 * dayMs / 60_000, 7 * dayMs, dayMs}
+
+const dayMs = 86_400_000
 
 // staticRetention returns the values that the node's own configuration gives, and which of them it sets explicitly.
 func (n *Node) staticRetention() (r retention, stated [len(retentionKeys)]bool) {
