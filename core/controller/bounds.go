@@ -8,9 +8,6 @@ import (
 	"odradek/core/stream"
 )
 
-// boundsMarker is part of the registration of each broker and controller.
-var boundsMarker = image.FeatureRange{Name: image.BoundsMarker, Max: 1}
-
 // BoundNewTopics gives the topics that records create a committed log start of 0.
 func BoundNewTopics(img *image.Image, records []image.Record) {
 	for _, r := range records {

@@ -12,7 +12,7 @@ var boundedPartition = stream.ID{Topic: record.UUID{1}}
 
 // boundedCluster has one partition, which broker 1 leads in epoch 5, and whose log start is 10.
 func boundedCluster(t *testing.T) *image.Image {
-	marker, self := []image.FeatureRange{boundsMarker}, []record.NodeID{1}
+	marker, self := []image.FeatureRange{{Name: image.DeletionMarker, Max: 1}}, []record.NodeID{1}
 	return replay(t, image.Empty(), []image.Record{
 		&image.RegisterBrokerRecord{BrokerID: 1, Features: marker},
 		&image.RegisterControllerRecord{ControllerID: 1, Features: marker},

@@ -14,9 +14,9 @@ import (
 // The bounds of deletion are tagged fields, which Apache Kafka and earlier releases ignore (design record 143).
 
 const (
-	// BoundsMarker is the feature with which a node registers if it deletes only within committed bounds. It is never
-	// finalized.
-	BoundsMarker = "odradek.deletion.bounds"
+	// DeletionMarker is the feature with which a node registers if it deletes only within committed bounds, and by the
+	// cluster's retention defaults. It is never finalized.
+	DeletionMarker = "odradek.deletion"
 	// MaxBoundsPerRecord limits the partitions of one record, and of one request.
 	MaxBoundsPerRecord = 1000
 
@@ -42,12 +42,12 @@ type boundsState struct {
 // alone, as in Apache Kafka.
 func (img *Image) CommitsBounds() bool {
 	for b := range img.Brokers() {
-		if !Offers(b.Features, BoundsMarker) {
+		if !Offers(b.Features, DeletionMarker) {
 			return false
 		}
 	}
 	for c := range img.Controllers() {
-		if !Offers(c.Features, BoundsMarker) {
+		if !Offers(c.Features, DeletionMarker) {
 			return false
 		}
 	}
@@ -88,7 +88,7 @@ func (d *Draft) replayBounds(list []PartitionBounds) error {
 
 // checkBoundsMarker forgets all bounds when a node registers that may delete beyond them.
 func (d *Draft) checkBoundsMarker(features []FeatureRange) {
-	if !Offers(features, BoundsMarker) {
+	if !Offers(features, DeletionMarker) {
 		d.img.bounds, d.own.bounds, d.own.born = boundsState{}, owner{}, owner{}
 	}
 }

@@ -64,10 +64,11 @@ func (l *Logs) proposeRetention(rep *Replica) {
 		if rep.readOnly { // the records of a mirror are as old as in its source
 			slack = math.MaxInt64
 		}
-		b = rep.Survey(b, slack, l.Now.Wall)
+		b = rep.Survey(b, slack, l.latestArrival())
 	}
 	limit := min(rep.HighWatermark(), l.HoldLimit(rep))
-	b.Start = max(b.Start, rep.ExpiredSinceArrival(rep.Retention, b.Late, l.ExpiryTime(), limit))
+	now := l.ExpiryTimeFor(rep.Retention.Ms)
+	b.Start = max(b.Start, rep.ExpiredSinceArrival(rep.Retention, b.Late, now, limit))
 	hasOnlyGrown := b.Start == before.Start && b.Tombstones == before.Tombstones && slices.Equal(b.Late, before.Late)
 	if isRecent := rep.surveyedAtMs > 0 && l.NowMs()-rep.surveyedAtMs < rep.slackMs(); hasOnlyGrown && isRecent {
 		b = before
@@ -75,6 +76,15 @@ func (l *Logs) proposeRetention(rep *Replica) {
 		rep.surveyedAtMs = l.NowMs()
 	}
 	l.propose(rep, b)
+}
+
+// latestArrival returns the time after which an arrival can only be from a wrong clock. A clock that has just changed
+// may be the wrong one, and must not make any record older.
+func (l *Logs) latestArrival() record.UnixMillis {
+	if l.ExpiryPaused() || l.ClockJumps.IsRecent(l.NowMs()) {
+		return math.MaxInt64
+	}
+	return l.Now.Wall
 }
 
 // slackMs is the precision with which the cluster knows when a partition's records have arrived.
@@ -91,7 +101,7 @@ func (l *Logs) AdvanceStart(rep *Replica, start record.Offset) bool {
 	if start <= rep.Start {
 		return false
 	}
-	if start == rep.Ends.Log && rep.Expired(rep.Retention, l.ExpiryTime(), start) == start {
+	if start == rep.Ends.Log && rep.Expired(rep.Retention, l.ExpiryTimeFor(rep.Retention.Ms), start) == start {
 		l.rollActive(rep)
 	}
 	l.deleteBelow(rep, start)

@@ -36,16 +36,17 @@ func (b Bounds) Includes(proposal Bounds) bool {
 }
 
 // Survey returns bounds that list the late arrivals up to the log end. A segment is late if it was last written more
-// than slackMs after its largest timestamp. No arrival is later than now, so a wrong clock has no lasting effect.
-func (l *Log) Survey(b Bounds, slackMs int64, now record.UnixMillis) Bounds {
+// than slackMs after its largest timestamp. Arrivals are lowered to latest, so that a clock that was ahead has no
+// lasting effect.
+func (l *Log) Survey(b Bounds, slackMs int64, latest record.UnixMillis) Bounds {
 	var late []Arrival
 	for _, a := range b.Late {
 		if a.To > b.Start {
-			late = append(late, Arrival{a.From, a.To, min(a.At, now)})
+			late = append(late, Arrival{a.From, a.To, min(a.At, latest)})
 		}
 	}
 	for i, s := range l.segments {
-		a := Arrival{From: max(s.Base, b.Surveyed, b.Start), To: l.Log, At: min(s.Touched, now)}
+		a := Arrival{From: max(s.Base, b.Surveyed, b.Start), To: l.Log, At: min(s.Touched, latest)}
 		if i+1 < len(l.segments) {
 			a.To = l.segments[i+1].Base
 		}
