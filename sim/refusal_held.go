@@ -92,7 +92,7 @@ func lasting(img *image.Image) (out []string) {
 		case *image.RegisterBrokerRecord, *image.RegisterControllerRecord, *image.ProducerIDsRecord:
 			continue
 		case *image.TierStoreRecord, *image.TierPointerRecord, *image.TierTombstoneRecord, *image.BackupRecord,
-			*image.RestoreRecord, *image.NoOpRecord: // uploads, restore points and retention continue without any client
+			*image.RestoreRecord, *image.NoOpRecord: // uploads, restore points and retention need no client
 			continue
 		case *image.PartitionRecord:
 			p := *x

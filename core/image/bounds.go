@@ -34,7 +34,7 @@ type PartitionBounds struct {
 // boundsState is the part of a metadata image that limits deletion. It is empty unless CommitsBounds is true.
 type boundsState struct {
 	partitions table[partitionKey, stream.Bounds]
-	// born holds the topics that were created with bounds. Their partitions have the zero value until they get an entry.
+	// born holds the topics that were created with bounds. Their partitions have the zero value without an entry.
 	born table[uuidKey, struct{}]
 }
 

@@ -328,7 +328,8 @@ func TestQuorumStateRoundTrip(t *testing.T) {
 // FuzzReplay: whatever reads as records replays or is refused, without a panic, and what was accepted folds into itself.
 func FuzzReplay(f *testing.F) {
 	var seed []byte
-	for _, r := range []Record{&TopicRecord{Name: "t", ID: testU}, &PartitionRecord{TopicID: testU}, NewPartitionChange(), &RegisterBrokerRecord{}} {
+	for _, r := range []Record{&TopicRecord{Name: "t", ID: testU}, &PartitionRecord{TopicID: testU},
+		NewPartitionChange(), &RegisterBrokerRecord{}} {
 		value, _ := AppendRecord(nil, r, kinds[r.Type()].max)
 		seed = append(append(seed, byte(len(value))), value...)
 	}

@@ -249,7 +249,8 @@ func checkFold(t *rapid.T, img *Image) {
 
 func TestRecordsInKafkasOrder(t *testing.T) {
 	img, err := Empty().Replay([]Record{
-		&FeatureLevelRecord{"group.version", 1}, &UserScramCredentialRecord{Name: "u", Mechanism: 1}, &TopicRecord{Name: "t", ID: uid(1)},
+		&FeatureLevelRecord{"group.version", 1}, &UserScramCredentialRecord{Name: "u", Mechanism: 1},
+		&TopicRecord{Name: "t", ID: uid(1)},
 		&PartitionRecord{TopicID: uid(1), PartitionID: 1}, &PartitionRecord{TopicID: uid(1)}, &ProducerIDsRecord{NextProducerID: 1000},
 		&ConfigRecord{ResourceType: 2, ResourceName: "t", Name: "k", Value: text("v")}, &FeatureLevelRecord{MetadataVersion, 29},
 		&RegisterControllerRecord{}, &RegisterBrokerRecord{}, &AccessControlEntryRecord{}, &DelegationTokenRecord{},
@@ -309,7 +310,8 @@ func TestReplayerTransactions(t *testing.T) {
 	}
 	apply(nil, &RemoveTopicRecord{uid(1)}, &EndTransactionRecord{}, &TopicRecord{Name: "c", ID: uid(3)})
 	see(5, "b", "c")
-	apply(nil, &BeginTransactionRecord{}, &RemoveTopicRecord{uid(2)}, &TopicRecord{Name: "d", ID: uid(4)}, &AbortTransactionRecord{})
+	apply(nil, &BeginTransactionRecord{}, &RemoveTopicRecord{uid(2)}, &TopicRecord{Name: "d", ID: uid(4)},
+		&AbortTransactionRecord{})
 	see(9, "b", "c")
 	p.Skip(At{Offset: 10})
 	see(10, "b", "c")
@@ -320,11 +322,13 @@ func TestReplayerTransactions(t *testing.T) {
 }
 
 func TestReplayRefusesGaps(t *testing.T) {
-	_, err := Empty().Replay([]Record{&TopicRecord{Name: "t", ID: uid(1)}, &PartitionRecord{TopicID: uid(1), PartitionID: 1}}, At{})
+	_, err := Empty().Replay([]Record{&TopicRecord{Name: "t", ID: uid(1)},
+		&PartitionRecord{TopicID: uid(1), PartitionID: 1}}, At{})
 	if !errors.Is(err, ErrInconsistent) {
 		t.Error(err)
 	}
-	_, err = Empty().Replay([]Record{&TopicRecord{Name: "t", ID: uid(1)}, &PartitionRecord{TopicID: uid(1), PartitionID: 1 << 30}}, At{})
+	_, err = Empty().Replay([]Record{&TopicRecord{Name: "t", ID: uid(1)},
+		&PartitionRecord{TopicID: uid(1), PartitionID: 1 << 30}}, At{})
 	if !errors.Is(err, ErrInconsistent) {
 		t.Error(err)
 	}

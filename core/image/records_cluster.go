@@ -212,7 +212,9 @@ func (r *ProducerIDsRecord) code(c *coder.Coder, _ int16) {
 
 // NoOpRecord changes nothing for Kafka; a commit of it shows that the leader can commit. It can carry bounds of
 // deletion in a tagged field.
-type NoOpRecord struct{ Bounds []PartitionBounds }
+type NoOpRecord struct {
+	Bounds []PartitionBounds
+}
 
 // Type returns TypeNoOp.
 func (*NoOpRecord) Type() Type { return TypeNoOp }

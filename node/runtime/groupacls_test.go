@@ -52,7 +52,11 @@ func TestGroupDenyGaps(t *testing.T) {
 		if !reflect.DeepEqual(got, trouble.GroupDenyGaps{Ignoring: c.ignoring, Sourceless: c.sourceless}) {
 			t.Errorf("%s: got %+v, want %v and %v", name, got, c.ignoring, c.sourceless)
 		}
-		n := &Node{cfg: new(config.Node)}
+		cfg, err := config.ParseNode(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		n := &Node{cfg: cfg}
 		n.image.Store(img)
 		if problems := n.Assess(); !reflect.DeepEqual(problems, got.Troubles()) {
 			t.Errorf("%s: the node's metrics count %+v, but the health check reports %+v", name, problems,

@@ -351,7 +351,8 @@ func (p *Partition) advance(facts *Facts) {
 	p.check()
 }
 
-// Retain moves the log start to a committed offset. It reports whether segments went: the disk must Delete below the log start.
+// Retain moves the log start to a committed offset. It reports whether segments went: the disk must Delete below the
+// log start.
 func (p *Partition) Retain(start record.Offset) (gone bool) {
 	gone = p.DeleteBelow(start)
 	p.check()

@@ -25,7 +25,7 @@ func (f *Follower) makeSpace(rep *replica.Replica, b *record.Batch) error {
 	if !rep.KeepsSegments || rep.InSync() || f.logdir.Dirs[rep.Dir].Leaves(logdir.ScarceSpace, b.Size) {
 		return nil
 	}
-	f.queueRelease(rep, int64(b.Size)+releaseBytes)
+	f.queueRelease(rep, int64(b.Size)+f.Config.Limits.Bytes(releaseBytes))
 	return errNeedsKeptSpace
 }
 

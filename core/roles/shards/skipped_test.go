@@ -19,7 +19,11 @@ func TestSnapshotReportsDeletedTopics(t *testing.T) {
 		return img
 	}
 	topic := func(name string, id byte) image.Record { return &image.TopicRecord{Name: name, ID: record.UUID{id}} }
-	h := &Host{Env: &env.Env{Committed: with(topic("kept", 1), topic("recreated", 4)), Node: &config.Node{}}}
+	cfg, err := config.ParseNode(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := &Host{Env: &env.Env{Committed: with(topic("kept", 1), topic("recreated", 4)), Node: cfg}}
 	groups := &h.byKind[config.GroupCoordinator]
 	groups.Shards = []*Shard{{}}
 	for kind := range h.byKind {
