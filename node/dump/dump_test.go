@@ -114,7 +114,8 @@ func TestBatchesAndRecords(t *testing.T) {
 			t.Fatalf("no %q in\n%s", want, out)
 		}
 	}
-	for _, want := range []string{"\tLeaderChange\t{\"Leader\":1,\"Voters\":[1],\"Granting\":null}\n", "\tTopic/0\t{\"Name\":\"orders\",\"ID\":\"BwAAAAAAAAAAAAAAAAAAAA\",\"Bounded\":false}\n",
+	for _, want := range []string{"\tLeaderChange\t{\"Leader\":1,\"Voters\":[1],\"Granting\":null}\n",
+		"\tTopic/0\t{\"Name\":\"orders\",\"ID\":\"BwAAAAAAAAAAAAAAAAAAAA\",\"Bounded\":false}\n",
 		"\tpartition\tBwAAAAAAAAAAAAAAAAAAAA\n", "\tproperties\tc\t1\tAQAAAAAAAAAAAAAAAAAAAA\n"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("no %q in\n%s", want, out)
