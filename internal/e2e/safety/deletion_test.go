@@ -120,3 +120,44 @@ func TestFullDiskIsFreedByRetention(t *testing.T) {
 		}
 	})
 }
+
+// The node keeps its closed segments open, so only the next start finds that they are gone.
+func TestDamagedFilesOfARunningNode(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, layout{controllers: threeNodes, brokers: threeNodes,
+		settings: []string{"log.flush.offset.checkpoint.interval.ms=100"}})
+	c.createConfiguredTopic("orders", map[string]string{"internal.segment.bytes": "1500"}, 1, 2, 3)
+	values := c.produceAt("orders", 12, 600, time.Now())
+	c.nodes[1].runInDataDir("cd orders-0 && rm -f 0*0[024].* *index *.snapshot && find . -type f -empty -delete")
+	values = append(values, c.produceAt("orders", 5, 700, time.Now())...)
+	c.expectValues("orders", values...)
+	c.awaitHealth()
+	c.stop(1)
+	c.start(1)
+	c.awaitHealth()
+	c.nodes[1].mustCLI("cluster", "elect", "--preferred")
+	c.awaitLeader("orders", 1)
+	c.expectValues("orders", values...)
+}
+
+// The other topic shows that the node has checked retention after the records had reached its limit.
+func TestShorterRetentionOnOneNodeDeletesNothing(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, layout{controllers: threeNodes, brokers: threeNodes, settings: []string{frequentRetention}})
+	n := c.nodes[1]
+	c.stop(1)
+	n.set("log.retention.ms=1000")
+	c.start(1)
+	c.awaitHealth()
+	c.createTopic("orders", 1, 2, 3)
+	c.produce("orders", "1")
+	c.createConfiguredTopic("brief", map[string]string{"retention.ms": "2000"}, 1)
+	c.produce("brief", "1")
+	c.awaitLogStart("brief", 1)
+	c.expectValues("orders", "1")
+	if out := n.mustCLI("cluster", "health"); !strings.Contains(out, "log.retention.ms") {
+		t.Errorf("the health check does not name the disagreement:\n%s", out)
+	}
+	n.mustCLI("config", "alter", "--brokers", "log.retention.ms=1000")
+	c.awaitLogStart("orders", 1)
+}
