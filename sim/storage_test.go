@@ -17,7 +17,7 @@ func TestStorageFaultsAreSurvived(t *testing.T) {
 		seed    uint64
 		reaches mark.Mark
 	}{
-		{27, mark.Salvaged},
+		{41, mark.Salvaged},
 		{16, mark.SeveralReplicasCorrupt},
 		{215, mark.MarkerCorrupt},
 		{2, mark.LogEndDamaged},

@@ -14,8 +14,8 @@ import (
 func (r *Replicas) checkProposals(n *replicaNode, s *Step) {
 	for i := range s.Effects.Calls {
 		req, ok := s.Effects.Calls[i].Body.(*kmsg.AlterPartitionRequest)
-		if !ok || req == n.proposal {
-			continue // A retry was checked when it was first sent.
+		if !ok || req == n.proposal || len(req.Topics) == 0 {
+			continue // A retry was checked when it was first sent. A request without topics proposes no ISR.
 		}
 		n.proposal = req
 		for _, t := range req.Topics {

@@ -52,6 +52,9 @@ func (r *replica) obstacleToCommit(p *image.Partition) string {
 
 // checkProposals checks an AlterPartition request when it is first sent.
 func (c *Checker) checkProposals(call contract.CallID, req *kmsg.AlterPartitionRequest) {
+	if len(req.Topics) == 0 { // It proposes only bounds of deletion.
+		return
+	}
 	c.proposing, c.repeated, c.proposal = call, req == c.proposal, req
 	if c.repeated {
 		return
