@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -101,5 +102,14 @@ func TestLostEndIsReportedByEachStart(t *testing.T) {
 				t.Errorf("%s, start %d: got %q, want %q", name, start, got, c.want)
 			}
 		}
+	}
+}
+
+func TestStartFileIdentifiesAnUnlistedPartition(t *testing.T) {
+	m := newMarkerLog(t, "plain plain")
+	check(t, errors.Join(m.disk.Unlink(formats.StreamsFile), m.disk.Unlink("orders-0/"+formats.MetadataFile)))
+	logs, err := recoverAll(openDir(m.disk.Mount()))
+	if check(t, err); len(logs) != 1 || logs[0].LogEnd != 2 {
+		t.Errorf("recovery has found %d logs, want one with both records", len(logs))
 	}
 }

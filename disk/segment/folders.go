@@ -13,6 +13,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
 	"odradek/disk/segment/internal/journal"
+	"odradek/disk/segment/internal/startup"
 	"odradek/disk/vfs"
 )
 
@@ -180,8 +181,8 @@ func (d *dirFiles) removeLeftovers(folder string, names []string) ([]string, err
 	return kept, nil
 }
 
-// identify reads partition.metadata, and restores a corrupt one from the list of streams. An unlisted directory without
-// a valid file and without segments is left from an interrupted Create, and is removed.
+// identify reads partition.metadata, and restores a corrupt one from the list of streams or from the start file. An
+// unlisted directory without a valid file and without segments is left from an interrupted Create, and is removed.
 func (d *Dir) identify(folder Folder, names []string) (id stream.ID, exists bool, err error) {
 	text, err := readSmall(d.fs, folder.Name+"/"+formats.MetadataFile, false)
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
@@ -211,6 +212,9 @@ func (d *Dir) identify(folder Folder, names []string) (id stream.ID, exists bool
 	}
 	if folder.listed {
 		return id, false, nil
+	}
+	if topic, ok := startup.CarriedTopic(names); ok && segments {
+		return stream.ID{Topic: topic, Partition: folder.partition}, true, d.restoreTopicID(folder.Name, topic)
 	}
 	if segments {
 		return id, false, d.setAsideUnidentified(folder, err)

@@ -1,6 +1,7 @@
 package startup
 
 import (
+	"encoding/hex"
 	"fmt"
 	"hash/crc32"
 	"strconv"
@@ -31,6 +32,19 @@ func CarriedStart(topic record.UUID, names []string) record.Offset {
 		}
 	}
 	return start
+}
+
+// CarriedTopic returns the topic ID of the first valid start file among names.
+func CarriedTopic(names []string) (topic record.UUID, ok bool) {
+	for _, name := range names {
+		_, rest, _ := strings.Cut(strings.TrimPrefix(name, formats.StartPrefix), "-")
+		digits, _, _ := strings.Cut(rest, "-")
+		id, _ := hex.DecodeString(digits)
+		if copy(topic[:], id); CarriedStart(topic, []string{name}) != record.NoOffset {
+			return topic, true
+		}
+	}
+	return record.UUID{}, false
 }
 
 // Provenance is what a log directory knows about its checkpoint entries for one partition directory. The entries have
