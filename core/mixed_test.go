@@ -8,6 +8,8 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/stream"
 )
 
 // roundTrip sends a request to a node and waits for the response.
@@ -65,5 +67,27 @@ func TestRequestsFromKafkaNodesInMixedCluster(t *testing.T) {
 			got.CurrentLeader.LeaderID != int32(control) {
 			t.Errorf("UpdateRaftVoter from %d to node %d: %+v, want %v", c.voter, c.at, got, c.want)
 		}
+	}
+}
+
+// Records that arrive after the last upgrade must have bounds, also before the next retention check.
+func TestLeadersProposeBoundsWhenTheLastKafkaNodeLeaves(t *testing.T) {
+	v := newVoters(t, 3)
+	v.allReady()
+	control := v.controller()
+	v.mustCreate(control, "a", 1)
+	hasBoundsAfter := func(r image.Record) bool {
+		v.write(control, r)
+		v.run(1000)
+		img := v.nodes[control].core.Committed
+		topic, _ := img.Topic("a")
+		_, found := img.Bounds(stream.ID{Topic: topic.ID})
+		return found
+	}
+	if hasBoundsAfter(&image.RegisterBrokerRecord{BrokerID: 9, BrokerEpoch: 1, Fenced: true}) {
+		t.Error("the partition has bounds in a mixed cluster")
+	}
+	if !hasBoundsAfter(&image.UnregisterBrokerRecord{BrokerID: 9, BrokerEpoch: 1}) {
+		t.Error("the partition has no bounds after the last Kafka node has left")
 	}
 }

@@ -104,7 +104,7 @@ func TestAssess(t *testing.T) {
 			"1 problem: FIRST. No partition is offline. " +
 				"Without a controller, leaders and in-sync replicas may be outdated.",
 			"now: there is no controller: a majority of the controller quorum does not respond; topic creation, " +
-				"leader elections and configuration changes are unavailable\n"},
+				"leader elections and configuration changes are unavailable, and retention deletes nothing\n"},
 		{"dedicated controllers", func(s *State) {
 			s.Quorum.Voters = append(s.Quorum.Voters, clientlib.QuorumReplica{ID: 8, LastFetch: 880_000},
 				clientlib.QuorumReplica{ID: 9, LastFetch: -1})

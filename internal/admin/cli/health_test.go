@@ -111,7 +111,8 @@ func TestHealthReportsAllProblems(t *testing.T) {
 	}{
 		{"no leader", func(p *kmsg.DescribeQuorumResponseTopicPartition) { p.LeaderID = -1 },
 			"there is no controller: a majority of the controller quorum does not respond; topic creation, " +
-				"leader elections and configuration changes are unavailable\n" + disks + brokers},
+				"leader elections and configuration changes are unavailable, and retention deletes nothing\n" +
+				disks + brokers},
 		{"one voter is slow, one never fetched", func(p *kmsg.DescribeQuorumResponseTopicPartition) {
 			p.LeaderID = 1
 			p.CurrentVoters = []kmsg.DescribeQuorumResponseTopicPartitionReplicaState{{ReplicaID: 1, LastFetchTimestamp: 100_000}, {ReplicaID: 2, LastFetchTimestamp: 80_000},

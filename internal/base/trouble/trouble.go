@@ -76,7 +76,8 @@ const (
 func Uncontrolled() Trouble {
 	return Trouble{Urgency: Now, Broker: -1, Key: "quorum", Next: LostMajority,
 		Text:   "there is no controller: a majority of the controller quorum does not respond",
-		Effect: "topic creation, leader elections and configuration changes are unavailable"}
+		Effect: "topic creation, leader elections and configuration changes are unavailable, and retention " +
+			"deletes nothing"}
 }
 
 // StandsStill returns the problem of a node that knows a quorum leader, but has stopped applying metadata.
