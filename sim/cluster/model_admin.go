@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/record"
@@ -112,6 +113,9 @@ func (m *adminModel) boot(n *Node, boot *contract.Boot) {
 	static := map[string]string{}
 	for _, kv := range boot.Config {
 		static[kv.Key] = kv.Value
+	}
+	if ms, _ := n.defaultRetention(); n.RetentionMistake != NoMistake { // The cluster's value still applies.
+		static[defaultRetentionKey] = fmt.Sprint(ms)
 	}
 	m.nodes[n.ID] = &controllerModel{static: static, pending: map[pendingKey]pendingDecision{},
 		voters:    oracle.Voters{{ID: n.Self()}},
