@@ -75,7 +75,7 @@ const (
 // Uncontrolled returns the problem of a cluster without a majority of its controllers.
 func Uncontrolled() Trouble {
 	return Trouble{Urgency: Now, Broker: -1, Key: "quorum", Next: LostMajority,
-		Text:   "there is no controller: a majority of the controller quorum does not respond",
+		Text: "there is no controller: a majority of the controller quorum does not respond",
 		Effect: "topic creation, leader elections and configuration changes are unavailable, and retention " +
 			"deletes nothing"}
 }

@@ -1,7 +1,6 @@
 package startup
 
 import (
-	"encoding/hex"
 	"fmt"
 	"hash/crc32"
 	"strconv"
@@ -37,10 +36,13 @@ func CarriedStart(topic record.UUID, names []string) record.Offset {
 // CarriedTopic returns the topic ID of the first valid start file among names.
 func CarriedTopic(names []string) (topic record.UUID, ok bool) {
 	for _, name := range names {
-		_, rest, _ := strings.Cut(strings.TrimPrefix(name, formats.StartPrefix), "-")
-		digits, _, _ := strings.Cut(rest, "-")
-		id, _ := hex.DecodeString(digits)
-		if copy(topic[:], id); CarriedStart(topic, []string{name}) != record.NoOffset {
+		var start record.Offset
+		var id []byte
+		if _, err := fmt.Sscanf(name, formats.StartPrefix+"%d-%x", &start, &id); err != nil {
+			continue
+		}
+		copy(topic[:], id)
+		if name == StartFile(topic, start) {
 			return topic, true
 		}
 	}
