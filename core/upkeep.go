@@ -36,6 +36,8 @@ func (c *Core) onUpkeep(ev *contract.Event) {
 		}
 	case contract.EvMended:
 		c.follower.OnRepairStepDone(ev.Mended)
+	case contract.EvDisplaced:
+		c.follower.OnDisplaced(ev.Stream, *ev.Displaced)
 	}
 }
 

@@ -44,6 +44,14 @@ type Compacted struct {
 	Read, Written int64 // bytes of batches
 	Removed       int64 // records
 	Keyless       int64 // records without a key, which are kept
+
+	Tombstone Tombstone // of the batches that the run has kept, the one that expires first
+}
+
+// Tombstone identifies a batch that compaction can remove from its delete horizon on. The zero value is none.
+type Tombstone struct {
+	Offset  record.Offset // the last offset of the batch
+	Horizon UnixMillis
 }
 
 // Swapped reports that a cleaned file has replaced segments. With Last set to NoOffset, the unused files were deleted.

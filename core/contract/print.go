@@ -175,7 +175,7 @@ func (ev *Event) Append(dst []byte) []byte {
 		ev.Compacted.print(&l, ev.Job)
 	case EvSwapped:
 		ev.Swapped.print(&l, ev.Stream)
-	case EvMoved, EvScrubbed, EvMended, EvTableHold:
+	case EvMoved, EvScrubbed, EvMended, EvTableHold, EvDisplaced:
 		ev.printUpkeep(&l)
 	case EvTruncated:
 		l.word("Truncated")

@@ -129,6 +129,11 @@ func (ev *Event) printUpkeep(l *line) {
 		ev.Scrubbed.print(l, ev.Stream)
 	case EvTableHold:
 		ev.TableHold.print(l)
+	case EvDisplaced:
+		l.word("Displaced")
+		l.stream(ev.Stream)
+		l.num("from", int64(ev.Displaced.From))
+		l.num("to", int64(ev.Displaced.To))
 	default:
 		ev.Mended.print(l, ev.Stream)
 	}

@@ -40,10 +40,9 @@ func advancesBounds(img *image.Image, from record.NodeID, p *image.PartitionBoun
 	}
 	partition := t.Partitions[p.ID.Partition]
 	leads := partition.Leader == from && partition.LeaderEpoch == p.Epoch
-	valid := p.Start >= 0 && len(p.Late) <= stream.MaxLateArrivals
-	if !leads || !valid || !img.MayHaveBounds(p.ID) {
+	if !leads || len(p.Late) > stream.MaxLateArrivals || !img.MayHaveBounds(p.ID, p.Bounds) {
 		return false
 	}
-	old, _ := img.Bounds(p.ID)
-	return p.Reaches(old) && !old.Includes(p.Bounds)
+	old, found := img.Bounds(p.ID)
+	return !found || p.Reaches(old) && !old.Includes(p.Bounds)
 }

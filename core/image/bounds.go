@@ -59,18 +59,23 @@ func (img *Image) Bounds(id stream.ID) (b stream.Bounds, found bool) {
 	if b, found = lookup(&img.bounds.partitions, partitionKey{uuidKey(id.Topic), id.Partition}); found {
 		return b, true
 	}
-	if img.isBornBounded(id.Topic) {
+	if img.IsBornBounded(id.Topic) {
 		return stream.Bounds{}, true
 	}
 	return stream.Bounds{Start: record.NoOffset}, false
 }
 
-// MayHaveBounds reports whether a partition's log start is neither in its tier pointer nor still being restored.
-func (img *Image) MayHaveBounds(id stream.ID) bool {
-	return !img.TierPointer(id.Topic, id.Partition).Tiered && img.Restoring(id.Topic) == nil
+// MayHaveBounds reports whether a partition may have the given bounds. A tiered partition has its log start in its
+// pointer, so its bounds only list arrivals. A partition that is being restored has none.
+func (img *Image) MayHaveBounds(id stream.ID, b stream.Bounds) bool {
+	if img.TierPointer(id.Topic, id.Partition).Tiered {
+		return b.Start == record.NoOffset && img.Restoring(id.Topic) == nil
+	}
+	return b.Start >= 0 && img.Restoring(id.Topic) == nil
 }
 
-func (img *Image) isBornBounded(topic record.UUID) bool {
+// IsBornBounded reports whether no node without committed bounds has been registered since a topic was created.
+func (img *Image) IsBornBounded(topic record.UUID) bool {
 	_, ok := lookup(&img.bounds.born, uuidKey(topic))
 	return ok
 }
@@ -96,8 +101,7 @@ func (d *Draft) checkBoundsMarker(features []FeatureRange) {
 // suspendBounds lets tiered storage or a restore move the start of a partition's local logs.
 func (d *Draft) suspendBounds(id stream.ID) {
 	if b, _ := d.img.Bounds(id); b.Start != record.NoOffset {
-		put(&d.img.bounds.partitions, &d.own.bounds, partitionKey{uuidKey(id.Topic), id.Partition},
-			stream.Bounds{Start: record.NoOffset})
+		put(&d.img.bounds.partitions, &d.own.bounds, partitionKey{uuidKey(id.Topic), id.Partition}, b.OnlyArrivals())
 	}
 }
 

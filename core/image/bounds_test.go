@@ -18,7 +18,7 @@ func TestBoundsSurviveASnapshot(t *testing.T) {
 			batch := world{img}.draw(t)
 			if topic, ok := batch[0].(*TopicRecord); ok {
 				topic.Bounded = rapid.Bool().Draw(t, "bounded")
-			} else if id := (stream.ID{Topic: world{img}.topicID(t)}); img.MayHaveBounds(id) {
+			} else if id := (stream.ID{Topic: world{img}.topicID(t)}); img.MayHaveBounds(id, stream.Bounds{}) {
 				b := stream.Bounds{Start: offset.Draw(t, "start"), Tombstones: offset.Draw(t, "tombstones"),
 					Surveyed: 9, Late: []stream.Arrival{{From: offset.Draw(t, "from"), To: 9, At: 7}}}
 				batch = append([]Record{&NoOpRecord{Bounds: []PartitionBounds{{id, 1, b}}}}, batch...)

@@ -46,7 +46,7 @@ func (img *Image) clusterRecords(yield func(Record) bool) bool {
 func (img *Image) topicRecords(yield func(Record) bool) bool {
 	level := img.Feature(MetadataVersion)
 	for t := range img.Topics() {
-		if !yield(&TopicRecord{t.Name, t.ID, img.isBornBounded(t.ID)}) {
+		if !yield(&TopicRecord{t.Name, t.ID, img.IsBornBounded(t.ID)}) {
 			return false
 		}
 		for i, p := range t.Partitions {
@@ -159,7 +159,7 @@ func (c *Cursor) Next(n int) []Record {
 func (c *Cursor) topicRecord() (r Record) {
 	t := c.topics[0]
 	if c.partition < 0 {
-		r = &TopicRecord{t.Name, t.ID, c.img.isBornBounded(t.ID)}
+		r = &TopicRecord{t.Name, t.ID, c.img.IsBornBounded(t.ID)}
 	} else {
 		r = t.Partitions[c.partition].record(t.ID, int32(c.partition), c.img.Feature(MetadataVersion))
 	}

@@ -168,6 +168,8 @@ func complete(ev *contract.Event) bool {
 		return ev.Scrubbed != nil
 	case contract.EvMended:
 		return ev.Mended != nil
+	case contract.EvDisplaced:
+		return ev.Displaced != nil
 	case contract.EvTier:
 		return ev.Tier != nil
 	case contract.EvTableHold:

@@ -97,7 +97,11 @@ func (l *Logs) nextBounds(rep *Replica) stream.Bounds {
 	case b.Start == record.NoOffset:
 		b.Tombstones = rep.Cleaned
 	}
-	b.Start = max(b.Start, rep.Start)
+	if rep.Pointer.Tiered {
+		b.Start = rep.LogStart()
+	} else {
+		b.Start = max(b.Start, rep.Start)
+	}
 	return b
 }
 
@@ -111,6 +115,9 @@ func (r *Replica) withTombstones(b stream.Bounds) stream.Bounds {
 
 // propose queues a leader's bounds for the controller, unless they are in effect.
 func (l *Logs) propose(rep *Replica, b stream.Bounds) {
+	if rep.Pointer.Tiered {
+		b = b.OnlyArrivals()
+	}
 	if !l.needsCommit(rep, b) {
 		return
 	}
@@ -121,10 +128,10 @@ func (l *Logs) propose(rep *Replica, b stream.Bounds) {
 }
 
 func (l *Logs) needsCommit(rep *Replica, b stream.Bounds) bool {
-	switch committed, _ := l.Committed.Bounds(rep.ID); {
-	case !l.Committed.MayHaveBounds(rep.ID):
+	switch committed, found := l.Committed.Bounds(rep.ID); {
+	case !l.Committed.MayHaveBounds(rep.ID, b):
 		return false
-	case committed.Start != record.NoOffset:
+	case found:
 		return !committed.Includes(b)
 	}
 	return b.Start > rep.Start || l.Committed.CommitsBounds()

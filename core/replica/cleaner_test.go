@@ -210,3 +210,22 @@ func TestKeyMapStaysWithinItsShare(t *testing.T) {
 		}
 	}
 }
+
+func TestIdleLogIsCompactedWhenItsTombstoneExpires(t *testing.T) {
+	l, rep := newCompactedLog(t)
+	l.clean(rep, &stream.Dirty{To: 2})
+	done := finalResult()
+	done.Tombstone = contract.Tombstone{Offset: 1, Horizon: l.Now.Wall + 1000}
+	l.OnCompacted(l.cleaning.job, done)
+	if l.hasExpiredTombstone(rep, 2) {
+		t.Error("the log is due before the delete horizon")
+	}
+	l.Now.Wall += 1000
+	if !l.hasExpiredTombstone(rep, 2) {
+		t.Error("the log is not due at the delete horizon")
+	}
+	rep.BackedUp = true
+	if l.hasExpiredTombstone(rep, 2) {
+		t.Error("the log is due although its backup lacks the tombstone, which the compaction would therefore keep")
+	}
+}

@@ -17,9 +17,9 @@ func (l *Logs) hasUncheckpointedCorruption(rep *Replica) bool {
 		(rep.limitToIntact(rep.Point) < rep.Point || rep.activeBase() < rep.lostEnd())
 }
 
-// checkpointCorruption requests a Checkpoint of a corrupt log without waiting for the next pass. During a shutdown, the
+// CheckpointCorruption requests a Checkpoint of a corrupt log without waiting for the next pass. During a shutdown, the
 // closing pass does that.
-func (l *Logs) checkpointCorruption(rep *Replica) {
+func (l *Logs) CheckpointCorruption(rep *Replica) {
 	if l.Stop == env.Serving && !rep.checkpointing && l.hasUncheckpointedCorruption(rep) &&
 		l.logdir.Dirs[rep.Dir].Visit(rep.ID) {
 		l.passesPending = true

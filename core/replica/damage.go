@@ -13,11 +13,11 @@ import (
 // Corruption in data that was once durable never causes a truncation. The affected offsets are marked as lost, and the
 // records around them are still served (decision 4).
 
-// TakeLost records and logs the lost ranges that recovery found. It ignores gaps between the segments of a compacted
-// topic, which Kafka's cleaner creates. In any other topic, a gap is data loss.
-func (l *Logs) TakeLost(rep *Replica, o *contract.Opened, compacted bool) {
+// TakeLost records and logs the lost ranges that recovery found. A gap between segments is data loss, unless Kafka's
+// cleaner may have compacted the log. This broker's cleaner leaves none.
+func (l *Logs) TakeLost(rep *Replica, o *contract.Opened, mayHaveGaps bool) {
 	rep.Lost = o.Lost
-	if compacted {
+	if mayHaveGaps {
 		rep.Lost = slices.DeleteFunc(slices.Clone(o.Lost), func(r contract.OffsetRange) bool { return r.Gap })
 	}
 	for _, r := range rep.Lost {
@@ -60,7 +60,7 @@ func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
 	})
 	rep.Lost = append(rep.Lost, all)
 	slices.SortFunc(rep.Lost, func(a, b contract.OffsetRange) int { return cmp.Compare(a.From, b.From) })
-	l.checkpointCorruption(rep)
+	l.CheckpointCorruption(rep)
 	l.noteDamage(rep, lost)
 }
 
@@ -86,6 +86,16 @@ func (l *Logs) noteDamage(rep *Replica, lost contract.OffsetRange) {
 	l.Findings.DamagedRanges++
 	l.Note(contract.NoteDamaged, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
 		env.Number("from", lost.From), env.Number("to", lost.To), env.Text("why", lost.Why))
+}
+
+// SetDisplaced sets Displaced.
+func (r *Replica) SetDisplaced(from, to record.Offset) {
+	r.Displaced = contract.OffsetRange{From: from, To: to}
+}
+
+// HasDisplaced reports whether Displaced has offsets of the log.
+func (r *Replica) HasDisplaced() bool {
+	return max(r.Displaced.From, r.Start) < min(r.Displaced.To, r.Ends.Log)
 }
 
 // SetKeepsSegments sets KeepsSegments.

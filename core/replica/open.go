@@ -50,7 +50,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	}
 	l.RestoreProducers(rep, o.Producers)
 	rep.UpdateReadable()
-	l.TakeLost(rep, o, cfg.Compacted)
+	l.TakeLost(rep, o, cfg.Compacted && !l.Committed.IsBornBounded(id.Topic))
 	rep.Floor, rep.Point = rep.HighWatermark(), rep.limitToIntact(min(o.RecoveryPoint, o.LogEnd))
 	if rep.HasUndecided() { // only a recovery that scans the transaction finds that again
 		l.logdir.Files.Want(o.Dir, checkpoint.RecoveryPoints)

@@ -148,7 +148,7 @@ func (l *Logs) OnCheckpointed(id stream.ID, g stream.Generation, upTo record.Off
 	if g == rep.Generation {
 		l.lowerPointToCorruption(rep)
 	}
-	l.checkpointCorruption(rep) // it may have been found after the request
+	l.CheckpointCorruption(rep) // it may have been found after the request
 	d.Pass.Received()
 	l.storePointsEarly(rep.Dir)
 	l.maybeEndPass(rep.Dir)

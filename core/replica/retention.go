@@ -43,10 +43,10 @@ func (l *Logs) DeleteOldSegmentsSlice(n int) {
 // that retention leaves.
 func (l *Logs) deleteOldSegments(rep *Replica) {
 	isBusy := rep.Cutting() || rep.Held || rep.Restoring
-	if !rep.isOnline() || isBusy || rep.Leading() && rep.StartInTier || l.DeletionsPaused() {
+	if !rep.isOnline() || isBusy || l.DeletionsPaused() {
 		return
 	}
-	if rep.HasDeletedSegment() {
+	if startsInTier := rep.Leading() && rep.StartInTier; !startsInTier && rep.HasDeletedSegment() {
 		l.deleteLocally(rep, rep.Start)
 	}
 	if rep.Leading() {
@@ -58,17 +58,11 @@ func (l *Logs) deleteOldSegments(rep *Replica) {
 // once per slackMs. A copy of the log cannot tell when the records after the last proposal have arrived.
 func (l *Logs) proposeRetention(rep *Replica) {
 	before := l.nextBounds(rep)
-	b := rep.withTombstones(before)
-	if l.Committed.CommitsBounds() {
-		slack := rep.slackMs()
-		if rep.readOnly { // the records of a mirror are as old as in its source
-			slack = math.MaxInt64
-		}
-		b = rep.Survey(b, slack, l.latestArrival())
+	b := l.surveyed(rep, rep.withTombstones(before))
+	if !rep.StartInTier {
+		limit := min(rep.HighWatermark(), l.HoldLimit(rep))
+		b.Start = max(b.Start, rep.ExpiredSinceArrival(rep.Retention, b, l.ExpiryTimeFor(rep.Retention.Ms), limit))
 	}
-	limit := min(rep.HighWatermark(), l.HoldLimit(rep))
-	now := l.ExpiryTimeFor(rep.Retention.Ms)
-	b.Start = max(b.Start, rep.ExpiredSinceArrival(rep.Retention, b.Late, now, limit))
 	hasOnlyGrown := b.Start == before.Start && b.Tombstones == before.Tombstones && slices.Equal(b.Late, before.Late)
 	if isRecent := rep.surveyedAtMs > 0 && l.NowMs()-rep.surveyedAtMs < rep.slackMs(); hasOnlyGrown && isRecent {
 		b = before
@@ -76,6 +70,20 @@ func (l *Logs) proposeRetention(rep *Replica) {
 		rep.surveyedAtMs = l.NowMs()
 	}
 	l.propose(rep, b)
+}
+
+// Arrivals returns a leader's bounds with all late arrivals, including those that it has yet to propose.
+func (l *Logs) Arrivals(rep *Replica) stream.Bounds { return l.surveyed(rep, l.nextBounds(rep)) }
+
+func (l *Logs) surveyed(rep *Replica, b stream.Bounds) stream.Bounds {
+	if !l.Committed.CommitsBounds() {
+		return b
+	}
+	slack := rep.slackMs()
+	if rep.readOnly { // the records of a mirror are as old as in its source
+		slack = math.MaxInt64
+	}
+	return rep.Survey(b, slack, l.Now.Wall, l.latestArrival())
 }
 
 // latestArrival returns the time after which an arrival can only be from a wrong clock. A clock that has just changed

@@ -170,6 +170,9 @@ func (l *Logs) DeleteStoredSegments(rep *Replica, confirmed record.Offset) (unco
 	if start <= rep.Start {
 		return unconfirmed
 	}
+	if rep.Leading() { // only the local segments show when their records have arrived
+		l.propose(rep, l.Arrivals(rep))
+	}
 	l.deleteLocally(rep, start)
 	if l.Fetchers.Copies(rep.ID) {
 		l.Fetchers.Advance(rep.Position()) // the leader sends consumers only to a replica that has their offset

@@ -27,13 +27,13 @@ func TestRecordsExpireAfterTheirArrival(t *testing.T) {
 				appendRecord(&l, now-delay, now)
 				arrivals = append(arrivals, now)
 			}
-			b = l.Survey(b, slackMs, now)
+			b = l.Survey(b, slackMs, now, now)
 			for i := range l.segments {
 				if step == copyAt {
 					l.segments[i].Touched = now
 				}
 			}
-			b.Start = l.ExpiredSinceArrival(Retention{Ms: retentionMs, Bytes: -1}, b.Late, now, l.Log)
+			b.Start = l.ExpiredSinceArrival(Retention{Ms: retentionMs, Bytes: -1}, b, now, l.Log)
 			l.DeleteBelow(b.Start)
 			switch {
 			case len(b.Late) > MaxLateArrivals:
@@ -52,8 +52,8 @@ func TestSizeLimitAppliesToLateRecords(t *testing.T) {
 	for range 5 {
 		appendRecord(&l, 1, 9000)
 	}
-	b := l.Survey(Bounds{}, 10, 9000)
-	if start := l.ExpiredSinceArrival(Retention{Ms: 1000, Bytes: 200}, b.Late, 9000, l.Log); start != 3 {
+	b := l.Survey(Bounds{}, 10, 9000, 9000)
+	if start := l.ExpiredSinceArrival(Retention{Ms: 1000, Bytes: 200}, b, 9000, l.Log); start != 3 {
 		t.Errorf("retention leaves the log start %d, want 3", start)
 	}
 }
@@ -61,7 +61,16 @@ func TestSizeLimitAppliesToLateRecords(t *testing.T) {
 func TestArrivalFromAWrongClockIsCorrected(t *testing.T) {
 	l := NewLog(ID{}, 0, 0, 0, 0, nil, nil)
 	appendRecord(&l, 1, 1e9)
-	if b := l.Survey(l.Survey(Bounds{}, 10, 1e9), 10, 5000); len(b.Late) != 1 || b.Late[0].At != 5000 {
+	b := l.Survey(l.Survey(Bounds{}, 10, 1e9, 1e9), 10, 5000, 5000)
+	if len(b.Late) != 1 || b.Late[0].At != 5000 {
 		t.Errorf("the arrivals are %v, want one at the corrected time", b.Late)
+	}
+}
+
+func TestRestoredObjectsArriveAtTheirFirstSurvey(t *testing.T) {
+	l := NewLog(ID{}, 0, 50, 50, 50, nil, nil)
+	b := l.Survey(l.Survey(Bounds{Start: 20}, 10, 5000, 5000), 10, 5500, 5500)
+	if first, later := b.FirstYoung(1000, 6000), b.FirstYoung(1000, 6001); first != 20 || later < 50 {
+		t.Errorf("the first young offset is %d and then %d, want 20 and then none", first, later)
 	}
 }

@@ -30,9 +30,9 @@ func (d *Dirty) Worth(c Compaction) bool {
 }
 
 // Dirty returns the compactable range of a log that is clean up to cleaned. A segment qualifies if it ends at or below
-// the last stable offset and its successor is on disk. The range stops at the first segment with a record younger than
-// MinLagMs. After a restart, only the largest timestamp of a segment is known, so it becomes overdue later by the time
-// that it spans.
+// the last stable offset, and its successor is on disk or empty. The range stops at the first segment with a record
+// younger than MinLagMs. After a restart, only the largest timestamp of a segment is known, so it becomes overdue later
+// by the time that it spans.
 func (l *Log) Dirty(c Compaction, cleaned, stable record.Offset, now record.UnixMillis) Dirty {
 	d := Dirty{From: max(cleaned, l.Start)}
 	if cleaned > l.Log {
@@ -48,7 +48,9 @@ func (l *Log) Dirty(c Compaction, cleaned, stable record.Offset, now record.Unix
 			continue
 		}
 		age := int64(now) - int64(s.youngest())
-		if next > stable || next >= l.Written || c.MinLagMs > 0 && s.dated() && age < c.MinLagMs {
+		isClosed := next < l.Written || l.Written == l.Log
+		isYoung := c.MinLagMs > 0 && s.dated() && age < c.MinLagMs
+		if next > stable || !isClosed || isYoung {
 			break
 		}
 		dirty += s.Size
@@ -62,6 +64,17 @@ func (l *Log) Dirty(c Compaction, cleaned, stable record.Offset, now record.Unix
 		d.Ratio = int64(dirty) * 1_000_000 / int64(clean+dirty)
 	}
 	return d
+}
+
+// IsActiveOverdue reports whether the active segment has had a record for longer than max.compaction.lag.ms.
+func (l *Log) IsActiveOverdue(c Compaction, now record.UnixMillis) bool {
+	n := len(l.segments)
+	return n > 0 && l.segments[n-1].Size > 0 && int64(now-max(l.first, l.created)) > c.MaxLagMs
+}
+
+// EndsSegment reports whether a closed segment ends at an offset.
+func (l *Log) EndsSegment(offset record.Offset) bool {
+	return slices.IndexFunc(l.segments, func(s Segment) bool { return s.Base == offset }) > 0
 }
 
 // Swap replaces the segments with base offsets from s.Base to last with s. It returns false if they no longer exist.

@@ -83,6 +83,8 @@ type Cleaning struct {
 	result    contract.Compacted
 	failed    error // I/O error that takes the log directory offline
 	flushErr  error // error of the last Flush
+
+	keptTombstone bool // in the current batch
 }
 
 // cleanedFile is the file that replaces sources[from:to].
@@ -343,7 +345,7 @@ func (c *Cleaning) endPass() error {
 	}
 	c.buildingMap, c.file, c.unprocessed, c.pos, c.sourceIndex, c.txns = false, nil, nil, 0, 0,
 		compaction.NewTransactionsRead(c.aborted)
-	if c.end <= c.plan.From {
+	if c.end <= c.plan.From && c.plan.From < c.plan.To {
 		return fmt.Errorf("%s: the keys of the batch at offset %d do not fit in the deduplication buffer: raise "+
 			"log.cleaner.dedupe.buffer.size", c.folder, c.end)
 	}

@@ -26,7 +26,9 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 		out.aborted = append(out.aborted, a)
 	}
 	from := len(out.buf)
+	c.keptTombstone = false
 	horizon, hasHorizon := b.Horizon()
+	isOrphan := orphanMarker && b.BaseOffset < c.end && !b.Resets()
 	// A marker batch that was emptied does not end a transaction.
 	orphanMarker = orphanMarker && (b.Count == 0 || !c.plan.Protects(b.BaseOffset))
 	needed, err := c.markers.Keeps(b, orphanMarker && hasHorizon && horizon <= c.plan.Now)
@@ -74,8 +76,20 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 		return err
 	}
 	out.changed = out.changed || kept.CRC != b.CRC
+	if c.keptTombstone || isOrphan && !needed {
+		c.noteTombstone(&kept)
+	}
 	out.segment.take(&kept, out.segment.limit)
 	return nil
+}
+
+// noteTombstone records a kept batch that a later pass can shrink, if it is the first to expire.
+func (c *Cleaning) noteTombstone(b *record.Batch) {
+	horizon, hasHorizon := b.Horizon()
+	first := &c.result.Tombstone
+	if expires := hasHorizon && b.Count > 0; expires && (first.Horizon == 0 || horizon < first.Horizon) {
+		*first = contract.Tombstone{Offset: b.LastOffset(), Horizon: horizon}
+	}
 }
 
 // filtered appends the retained records of a data batch.
@@ -113,6 +127,7 @@ func (c *Cleaning) retains(b *record.Batch, r *record.KeyIter, k *compaction.Key
 	}
 	horizon, hasHorizon := b.Horizon()
 	if r.HasValue || !hasHorizon || c.plan.Now < horizon || c.plan.Protects(b.LastOffset()) {
+		c.keptTombstone = c.keptTombstone || !r.HasValue
 		return true
 	}
 	c.out.segment.compactions.Purged = true

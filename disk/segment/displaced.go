@@ -14,11 +14,14 @@ import (
 )
 
 // A file is displaced if another process has removed or replaced it. Writes and syncs of the open file keep succeeding,
-// but the data is missing after a restart. The store therefore checks the journal and the active segments periodically,
+// but the data is missing after a restart. The store therefore checks the journal and the segments periodically,
 // and the Dir checks a segment at each roll and checkpoint (decision 38).
 
 // replacedSuffix is appended to the name of a foreign file that was found at the path of an active segment.
 const replacedSuffix = ".replaced"
+
+// maxDisplacedRun limits the closed segments of one report, because their check blocks appends.
+const maxDisplacedRun = 32
 
 func displaced(file vfs.File, size int64) bool {
 	tracked, ok := file.(vfs.Tracked)
@@ -34,18 +37,42 @@ func (d *Dir) AppendStreams(ids []stream.ID) []stream.ID {
 }
 
 // CheckSegments restores the displaced active segments of the logs, and takes the log directory offline unless they
-// were merely removed. It skips logs that are not in this log directory.
+// were merely removed. It reports displaced closed segments. It skips logs that are not in this log directory.
 func (d *Dir) CheckSegments(ids []stream.ID, events []contract.Event) []contract.Event {
 	for _, id := range ids {
 		l := d.logs[id]
-		if l == nil || d.fenced != nil || !l.displaced() {
-			continue
-		}
-		if err := d.change(l, (*fileWriter).checkSegment); err != nil {
-			events = d.fence(id, err, events)
+		switch {
+		case l == nil || d.fenced != nil:
+		case l.displaced():
+			if err := d.change(l, (*fileWriter).checkSegment); err != nil {
+				events = d.fence(id, err, events)
+			}
+		case id != stream.Metadata && l.use != logDetached && !d.swapping(l):
+			if offsets := l.checkClosed(); offsets != nil {
+				events = append(events, contract.Event{Kind: contract.EvDisplaced, Stream: id, Displaced: offsets})
+			}
 		}
 	}
 	return events
+}
+
+// checkClosed checks the first closed segment, which a cleanup by age removes first, and one more in rotation. It
+// returns the offsets of a run of displaced segments, or nil.
+func (l *Log) checkClosed() *contract.OffsetRange {
+	segs := l.files.segs
+	closed := len(segs) - 1
+	isDisplaced := func(i int) bool { return i < closed && displaced(segs[i].file, int64(segs[i].size)) }
+	l.checkedClosed = (l.checkedClosed + 1) % max(closed, 1)
+	for _, from := range []int{0, max(l.checkedClosed, 1)} {
+		to := from
+		for to < from+maxDisplacedRun && isDisplaced(to) {
+			to++
+		}
+		if to > from {
+			return &contract.OffsetRange{From: segs[from].base, To: segs[to].base}
+		}
+	}
+	return nil
 }
 
 // checkSegment restores the active segment of a log if it is displaced. The log continues if the file was only removed,

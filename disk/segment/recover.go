@@ -562,7 +562,8 @@ func (r *recovery) dropStrayState(names []string) error {
 		}
 	}
 	return r.writer.dropSnapshots(l, func(at record.Offset) bool {
-		return at > l.next || at != newest && at != r.from && l.segmentAt(at) == nil
+		isNeeded := at == newest || at == r.from || l.segmentAt(at) != nil
+		return at > l.next || !isNeeded
 	})
 }
 

@@ -57,7 +57,8 @@ func (d *Dir) checkAndRecover(id stream.ID, folder Folder, names []string, scrat
 		default:
 			return r, err
 		}
-		if f.names, err = d.fs.List(f.Name); err != nil {
+		f.names, err = d.fs.List(f.Name)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -67,7 +68,8 @@ func (d *Dir) checkAndRecover(id stream.ID, folder Folder, names []string, scrat
 func (d *Dir) repairFolder(f *checkedFolder) error {
 	for {
 		plan, err := d.checkFolder(f)
-		if f.findings = plan.Findings; len(plan.Repairs) == 0 || err != nil {
+		f.findings = plan.Findings
+		if len(plan.Repairs) == 0 || err != nil {
 			return err
 		}
 		d.warnOfFindings(f.Name, &plan)
@@ -76,7 +78,8 @@ func (d *Dir) repairFolder(f *checkedFolder) error {
 				return err
 			}
 		}
-		if f.names, err = d.fs.List(f.Name); err != nil {
+		f.names, err = d.fs.List(f.Name)
+		if err != nil {
 			return err
 		}
 	}

@@ -58,7 +58,8 @@ func (r *recovery) labelLostEnd() error {
 	}
 	label := s.labelAs(formats.LabelLost)
 	var err error
-	if label.Size, err = s.file.Size(); err != nil {
+	label.Size, err = s.file.Size()
+	if err != nil {
 		return err
 	}
 	s.label = r.findings[s.base].Label.Name()

@@ -12,7 +12,7 @@ import (
 const (
 	// watchInterval is the time between two checks for files that another process has removed.
 	watchInterval = time.Second
-	// segmentsPerInterval is the number of active segments per log directory that are checked in each interval, in
+	// segmentsPerInterval is the number of logs per log directory whose segments are checked in each interval, in
 	// rotation.
 	segmentsPerInterval = 128
 	// segmentsPerLock is the number of segments that are checked at a time while holding the lock, which blocks

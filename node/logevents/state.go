@@ -84,6 +84,10 @@ var stateEvents = []Event{
 	{Msg: "mended", Level: slog.LevelInfo, Fields: "topic partition segment leader bytesFetched rangesLeft",
 		Description: "a corrupt segment was repaired with data from the leader",
 		Action:      "Check the health of the disk."},
+	{Msg: "segment-rewritten", Level: slog.LevelWarn, Fields: "topic partition segment meaning",
+		Description: "another process has removed or replaced a closed segment, and the broker has restored it from " +
+			"its open file",
+		Action: "Keep cleanup jobs away from `log.dirs`, and use retention to free disk space."},
 	{Msg: "salvaged", Level: slog.LevelInfo, Fields: "topic partition from to",
 		Description: "a replica that is being copied again has taken offsets that the leader has lost from its own " +
 			"former segments",

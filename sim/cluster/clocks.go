@@ -27,7 +27,8 @@ func (n *Node) clockError() record.UnixMillis {
 
 // Set replaces the error of a clock at the time now.
 func (c *WrongClock) Set(next WrongClock, now Time) {
-	if next.Since = now; now < c.Until {
+	next.Since = now
+	if now < c.Until {
 		next.Since = c.Since
 	}
 	*c = next

@@ -31,7 +31,12 @@ func (h *Host) expiredLocally(p *partitionState) record.Offset {
 		limits.Ms = -1
 	}
 	end := min(rep.HighWatermark(), h.replica.HoldLimit(rep))
-	if start := rep.Expired(limits, h.ExpiryTimeFor(limits.Ms), end); start > rep.Start && start >= pointer.End {
+	now := h.ExpiryTimeFor(limits.Ms)
+	hasExpired := func(start record.Offset) bool { return start > rep.Start && start >= pointer.End }
+	if !hasExpired(rep.Expired(limits, now, end)) { // the common case, which needs no survey
+		return 0
+	}
+	if start := rep.ExpiredSinceArrival(limits, h.replica.Arrivals(rep), now, end); hasExpired(start) {
 		return start
 	}
 	return 0
@@ -64,6 +69,9 @@ func (h *Host) expireJob(p *partitionState) *contract.TierJob {
 		if limit != replica.NoHold {
 			job.Offset = limit
 		}
+		if p.lead.retentionPending {
+			h.spareLateArrivals(rep, job)
+		}
 	}
 	deleted := oldest.End <= pointer.LogStart
 	if !deleted && oldest.Time >= job.Before && oldest.Bytes > job.Excess ||
@@ -71,6 +79,18 @@ func (h *Host) expireJob(p *partitionState) *contract.TierJob {
 		return nil
 	}
 	return job
+}
+
+// spareLateArrivals keeps a job from expiring records by time that have arrived within retention.ms.
+func (h *Host) spareLateArrivals(rep *replica.Replica, job *contract.TierJob) {
+	young := h.replica.Arrivals(rep).FirstYoung(rep.Retention.Ms, h.ExpiryTimeFor(rep.Retention.Ms))
+	switch {
+	case young >= rep.Pointer.End:
+	case young < rep.Pointer.Oldest.End || rep.Pointer.Oldest.Time >= job.Before: // only the size limit applies
+		job.Before = math.MinInt64
+	case job.Offset == 0 || young < job.Offset:
+		job.Offset = young
+	}
 }
 
 // bytesAboveTier returns the size of the segments that begin at or above the tier end. It omits a partially uploaded

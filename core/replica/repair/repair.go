@@ -37,6 +37,10 @@ type Mend struct {
 	Taken   int64                // the bytes fetched from the leader
 	Refused int                  // consecutive unsuccessful attempts
 
+	// Displaced is set if the segment is not corrupt, and is only copied from its open file. Its offsets end at End.
+	Displaced bool
+	End       record.Offset
+
 	WantsBytes int64 // the size of the lost batches in Wants, or 0 if it is unknown
 }
 

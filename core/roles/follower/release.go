@@ -42,7 +42,8 @@ func (f *Follower) beginRelease(rep *replica.Replica) bool {
 	}
 	s := f.state(rep.ID)
 	step := s.release
-	if s.release = nil; step == nil || len(rep.Lost) > 0 || rep.Cutting() {
+	s.release = nil
+	if step == nil || len(rep.Lost) > 0 || rep.Cutting() {
 		return false
 	}
 	s.unrepairableReason = "" // New corruption then waits in the queue, so this step cannot delete its segments.

@@ -55,7 +55,7 @@ func (f *Follower) RepairSlice() {
 	for id, ok := f.repairQueue.Next(); ok; id, ok = f.repairQueue.Next() {
 		if rep := f.replica.Replicas[id]; f.repairable(rep) {
 			f.beginRepair(rep)
-		} else if !f.beginRelease(rep) {
+		} else if !f.beginRewrite(rep) && !f.beginRelease(rep) {
 			f.beginSalvage(rep)
 		}
 	}
@@ -64,8 +64,9 @@ func (f *Follower) RepairSlice() {
 		return
 	}
 	rep := f.replica.Replicas[m.Stream]
+	mayContinue := m.Displaced && mayRewrite(rep) || !m.Displaced && f.repairable(rep)
 	switch {
-	case m.Void || !f.repairable(rep) || !rep.Names(stream.Extent{Base: m.Segment.Base, File: m.Segment.File}):
+	case m.Void || !mayContinue || !rep.Names(stream.Extent{Base: m.Segment.Base, File: m.Segment.File}):
 		f.repairStep(m, repair.Dropping, &contract.Mend{Drop: true})
 	case rep.Compacting() || f.replica.Moves.Of(rep.ID).Swaps():
 		f.pauseRepair(m)
@@ -138,10 +139,15 @@ func (f *Follower) OnRepairStepDone(done *contract.Mended) {
 	case stage == repair.Dropping:
 		f.repairQueue.Now = nil
 		f.repairQueue.Add(m.Stream)
-	case m.Void || done.Err == errcode.None:
+	case m.Void:
+	case m.Displaced && done.Err == errcode.None && done.Wants.From < done.Wants.To:
+		f.abandonRewrite(m, f.replica.Replicas[m.Stream])
+	case done.Err == errcode.None:
 	case done.Err == errcode.OffsetNotAvailable && m.Taken == 0 && m.Refused < 10*maxRepairRetries:
 		m.Refused++
 		f.pauseRepair(m)
+	case m.Displaced:
+		f.abandonRewrite(m, f.replica.Replicas[m.Stream])
 	default:
 		f.abandonRepair(f.replica.Replicas[m.Stream], done.Why)
 	}
@@ -195,11 +201,15 @@ func (f *Follower) OnSwapped(id stream.ID, s *contract.Swapped) {
 	f.repairQueue.Now = nil
 	rep := f.replica.Replicas[id]
 	f.replica.SwapInRepaired(rep, s)
-	f.Repairs.MendedSegments++
-	f.Repairs.MendedBytes += m.Taken
-	f.Note(contract.NoteMended, env.Text("topic", rep.Topic), env.Number("partition", id.Partition),
-		env.Number("segment", s.Segment.Base), env.Number("leader", rep.Assigned().Leader),
-		env.Number("bytesFetched", m.Taken), env.Number("rangesLeft", len(rep.Lost)))
+	if m.Displaced {
+		f.onRewritten(m, rep)
+	} else {
+		f.Repairs.MendedSegments++
+		f.Repairs.MendedBytes += m.Taken
+		f.Note(contract.NoteMended, env.Text("topic", rep.Topic), env.Number("partition", id.Partition),
+			env.Number("segment", s.Segment.Base), env.Number("leader", rep.Assigned().Leader),
+			env.Number("bytesFetched", m.Taken), env.Number("rangesLeft", len(rep.Lost)))
+	}
 	f.repairQueue.Add(id)
 	f.ReportDirectory(id)
 	if f.replica.Fetchers.Copies(id) {

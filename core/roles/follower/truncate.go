@@ -201,6 +201,7 @@ func (f *Follower) onTruncationFailed(rep *replica.Replica, o *contract.Opened) 
 	} else {
 		f.replica.TakeLost(rep, &contract.Opened{Lost: []contract.OffsetRange{lost}}, false)
 	}
+	f.replica.CheckpointCorruption(rep) // the truncation has lowered the recovery point
 	f.state(rep.ID).reapply = false
 	if f.Stop == env.Serving {
 		f.delayFetch(rep)

@@ -64,6 +64,20 @@ func TestCorruptionInDeletedRecordsBlocksTruncation(t *testing.T) {
 	}
 }
 
+// The truncation has lowered the recovery point. Unless the log is rolled durably, a power loss makes the corruption
+// look like an interrupted write, and recovery discards all later records.
+func TestFailedTruncationClosesTheCorruptSegment(t *testing.T) {
+	c, rep, _ := copier(t)
+	rep.Cut(1)
+	c.follower.OnTruncated(rep.ID, rep.Generation, &contract.Opened{LogEnd: rep.Ends.Log,
+		Lost: []contract.OffsetRange{{From: 0, To: 1, Why: "magic 7"}}})
+	c.replica.PassSlice(1)
+	ops := c.replica.Effects.Disk
+	if n := len(ops); n < 2 || ops[n-2].Kind != contract.DiskRoll || ops[n-1].Kind != contract.DiskCheckpoint {
+		t.Errorf("the disk operations are %+v, want a roll and a checkpoint", ops)
+	}
+}
+
 // An emptied log has no leader epochs. The leader may have deleted a stale epoch, and would report a divergence
 // forever.
 func TestEmptiedLogHasNoEpochs(t *testing.T) {

@@ -38,7 +38,8 @@ var transactionKind = coordinatorKind{
 func (h *Host) transactionConfig() txn.Config {
 	t := &h.Config.Transactions
 	return txn.Config{MaxTimeoutMs: t.MaxTimeoutMs, ExpiryCheckMs: t.ExpiryCheckMs,
-		MaxOpen: h.Config.Limits.Of(txn.DefaultMaxOpen), FirstEpoch: t.FirstEpoch, Limits: h.Config.Limits,
+		FirstEpoch: t.FirstEpoch, Limits: h.Config.Limits,
+		MaxOpen:        max(h.Config.Limits.Of(txn.DefaultMaxOpen), 2), // with one, two busy producers starve each other
 		TimeoutCheckMs: t.TimeoutCheckMs, Budget: h.GroupBudget()}
 }
 

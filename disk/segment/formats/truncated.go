@@ -67,7 +67,8 @@ func ParseKept(name string) (k Kept, ok bool) {
 		offsets, k.IsCorrupt = strings.CutSuffix(name, damagedSuffix)
 	}
 	base, end, hasEnd := strings.Cut(offsets, "-")
-	if k.Base, ok = ParseLog(base + LogSuffix); !ok || offsets == name {
+	k.Base, ok = ParseLog(base + LogSuffix)
+	if !ok || offsets == name {
 		return k, false
 	}
 	if !hasEnd {

@@ -3,7 +3,9 @@
 package safety
 
 import (
+	"bytes"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -22,7 +24,7 @@ func (c *cluster) produceAt(topic string, count, size int, timestamp time.Time) 
 	defer client.Close()
 	for i := range count {
 		values = append(values, fmt.Sprint(i, strings.Repeat(".", size)))
-		record := &kgo.Record{Topic: topic, Value: []byte(values[i]), Timestamp: timestamp}
+		record := &kgo.Record{Topic: topic, Key: fmt.Append(nil, i), Value: []byte(values[i]), Timestamp: timestamp}
 		c.must("produce", client.ProduceSync(c.t.Context(), record).FirstErr())
 	}
 	return values
@@ -121,23 +123,100 @@ func TestFullDiskIsFreedByRetention(t *testing.T) {
 	})
 }
 
-// The node keeps its closed segments open, so only the next start finds that they are gone.
+// The cleanup removes segments that only the node's open files still have.
 func TestDamagedFilesOfARunningNode(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, layout{controllers: threeNodes, brokers: threeNodes,
-		settings: []string{"log.flush.offset.checkpoint.interval.ms=100"}})
-	c.createConfiguredTopic("orders", map[string]string{"internal.segment.bytes": "1500"}, 1, 2, 3)
-	values := c.produceAt("orders", 12, 600, time.Now())
-	c.nodes[1].runInDataDir("cd orders-0 && rm -f 0*0[024].* *index *.snapshot && find . -type f -empty -delete")
-	values = append(values, c.produceAt("orders", 5, 700, time.Now())...)
-	c.expectValues("orders", values...)
-	c.awaitHealth()
+	for _, replicas := range [][]int32{{1}, {1, 2, 3}} {
+		t.Run(fmt.Sprint(len(replicas), " nodes"), func(t *testing.T) {
+			nodes := threeNodes[:len(replicas)]
+			c := startCluster(t, layout{controllers: nodes, brokers: nodes,
+				settings: []string{"log.flush.offset.checkpoint.interval.ms=100"}})
+			c.createConfiguredTopic("orders", map[string]string{"internal.segment.bytes": "1500"}, replicas...)
+			values := c.produceAt("orders", 12, 600, time.Now())
+			for _, id := range nodes {
+				c.nodes[id].runInDataDir("cd orders-0 && rm -f 0*0[026].* *index *.snapshot && " +
+					"find . -type f -empty -delete")
+			}
+			values = append(values, c.produceAt("orders", 5, 700, time.Now())...)
+			for _, id := range nodes {
+				eventually(t, "three segments are rewritten", func() bool {
+					return strings.Count(c.nodes[id].log(), "segment-rewritten") >= 3
+				})
+			}
+			c.expectValues("orders", values...)
+			for _, id := range nodes {
+				c.stop(id)
+			}
+			for _, id := range nodes {
+				c.start(id)
+			}
+			c.awaitReady(nodes...)
+			c.expectValues("orders", values...)
+			eventually(t, "health passes", func() bool { code, _ := c.nodes[1].cli("cluster", "health"); return code == 0 })
+		})
+	}
+}
+
+// Only Kafka's cleaner leaves gaps between segments.
+func TestDamagedFilesOfACompactedLogWithoutLabels(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, layout{controllers: threeNodes, brokers: threeNodes})
+	c.createConfiguredTopic("state", map[string]string{"internal.segment.bytes": "1500", "cleanup.policy": "compact"},
+		1, 2, 3)
+	values := c.produceAt("state", 12, 600, time.Now())
 	c.stop(1)
+	c.nodes[1].runInDataDir("cd state-0 && rm odradek-segment-* 0*04.*")
 	c.start(1)
 	c.awaitHealth()
 	c.nodes[1].mustCLI("cluster", "elect", "--preferred")
-	c.awaitLeader("orders", 1)
-	c.expectValues("orders", values...)
+	c.awaitLeader("state", 1)
+	c.expectValues("state", values...)
+}
+
+func TestIdleCompactedTopicForgetsADeletedKey(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, layout{controllers: threeNodes, brokers: threeNodes,
+		settings: []string{"log.cleaner.backoff.ms=100"}})
+	c.createConfiguredTopic("people", map[string]string{"cleanup.policy": "compact", "max.compaction.lag.ms": "1000",
+		"delete.retention.ms": "1000"}, 1, 2, 3)
+	client := c.client(kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.DefaultProduceTopic("people"))
+	defer client.Close()
+	c.must("produce", client.ProduceSync(t.Context(), kgo.KeyStringRecord("kept", "stays"),
+		kgo.KeyStringRecord("erased", "erased"), &kgo.Record{Key: []byte("erased")}).FirstErr())
+	for _, n := range c.nodes {
+		eventually(t, "only the other key is left", func() bool {
+			paths, _ := filepath.Glob(filepath.Join(n.Data, "people-0", "*.log"))
+			data, err := os.ReadFile(paths[0])
+			return err == nil && bytes.Contains(data, []byte("stays")) && !bytes.Contains(data, []byte("erased"))
+		})
+	}
+	c.stop(1)
+	c.start(1)
+	c.awaitHealth()
+	c.expectCommitted(map[string][]string{"people": {"stays"}})
+}
+
+// The other topic shows that the leader has applied retention to the store.
+func TestBackfillOfATieredTopicSurvivesAndThenExpires(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, layout{controllers: []int{1}, brokers: []int{1},
+		settings: append(damageSettings(t), frequentRetention, "min.insync.replicas=1")})
+	configs := map[string]string{"remote.storage.enable": "true", "internal.segment.bytes": "1500",
+		"local.retention.ms": "1"}
+	c.createConfiguredTopic("backfill", configs, 1)
+	values := c.produceAt("backfill", 6, 600, time.Now().AddDate(0, -1, 0))
+	configs["retention.ms"] = "3000"
+	c.createConfiguredTopic("brief", configs, 1)
+	c.produceAt("brief", 6, 600, time.Now())
+	c.awaitLogStart("brief", 6)
+	c.nodes[1].runInDataDir("test ! -e backfill-0/00000000000000000000.log")
+	c.stop(1)
+	c.start(1)
+	c.produceAt("brief", 6, 600, time.Now())
+	c.awaitLogStart("brief", 12)
+	c.expectValues("backfill", values...)
+	c.nodes[1].mustCLI("topic", "alter", "backfill", "-c", "retention.ms=1000", "--yes")
+	c.awaitLogStart("backfill", 6)
 }
 
 // The other topic shows that the node has checked retention after the records had reached its limit.

@@ -85,8 +85,9 @@ func (c *checker) findMissing() {
 // provesFirst reports whether a trace before the first segment is no leftover of retention. Apache Kafka keeps no
 // labels, so the first offset index takes their place.
 func (c *checker) provesFirst(t trace) bool {
-	isFirstTrace := len(c.Repairs) == 0
-	return t.evidence == labelled || t.evidence == offsetIndex && c.DeletionsFinished && c.firsts == nil && isFirstTrace
+	isFirstIndex := t.evidence == offsetIndex && len(c.Repairs) == 0
+	indexesCount := c.DeletionsFinished && c.firsts == nil
+	return t.evidence == labelled || isFirstIndex && indexesCount
 }
 
 // endsBy reports whether segment i ends at or before an offset. If it does not, files with that offset in their names
