@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/core/record"
 )
 
 // role is a role that a broker gives to one of its replicas, or a leader to a follower.
@@ -64,6 +65,11 @@ func (c *Checker) checkChange(r *replica) {
 	}
 	if r.is.Leading {
 		c.trackLag(r)
+	}
+	if r.is.Leading && r.was.Leading && r.is.Start > r.was.Start {
+		bounds, _ := c.image.Bounds(r.id)
+		c.require(r, gaining(leader), bounds.Start == record.NoOffset || r.is.Start <= bounds.Start,
+			"it deletes records only below the committed log start")
 	}
 	switch {
 	case !r.was.Online || r.is.HighWatermark <= max(r.was.HighWatermark, r.is.Start):
