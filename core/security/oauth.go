@@ -158,8 +158,9 @@ func (l *Listener) readIssuer(get Lookup) (*Issuer, error) {
 			"tokens without one are accepted regardless of their purpose")
 	}
 	if i.Name == "" && !unverified("issuer") {
-		l.note(oauthKeys+"expected.issuer", "the value is empty, so if tenants of the identity provider share "+
-			"signing keys, tokens of every tenant are accepted")
+		return nil, keyErr(oauthKeys+"expected.issuer", "SASL mechanism %s requires the setting %sexpected.issuer, "+
+			"because tenants of an identity provider can share signing keys: set it to the iss claim of your "+
+			"tokens, or set %[2]sallow.unverified.issuer=true if no other issuer uses the keys", OAuthBearer, oauthKeys)
 	}
 	skew := int64(30)
 	if err := get.numbers([]string{oauthKeys + "clock.skew.seconds", oauthKeys + "jwks.endpoint.refresh.ms"},

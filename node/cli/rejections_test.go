@@ -45,6 +45,8 @@ var rejections = []rejection{
 	{args: "--set admin.listener=192.0.2.1:9644", want: "admin.listener: listen"},
 	{args: "--set admin.listener=TAKEN", want: "another node may be using"},
 	{args: "--set admin.listener=FREE --set listeners=PLAINTEXT://FREE", want: "both use port"},
+	{args: "--set listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT --set sasl.enabled.mechanisms=OAUTHBEARER " +
+		"--set sasl.oauthbearer.jwks.endpoint.url=file:/keys", want: "setting sasl.oauthbearer.expected.issuer"},
 	{args: "--set admin.listener=FREE --set admin.ssl=true", want: "no certificate is configured"},
 	{args: "--set admin.listener=FREE --set admin.ssl.keystore.location=x", want: "no effect without admin.ssl"},
 	{args: "--set admin.listener=FREE --set admin.token.file=DIR/none", want: "admin.token.file"},

@@ -57,6 +57,7 @@ public final class Tokens {
             String listener = name.substring(0, name.length() - MODULE.length());
             keys.put(listener + "sasl.oauthbearer.jwks.endpoint.url",
                 "file:" + Files.writeString(node.file(".jwks"), new JsonWebKeySet(key()).toJson()));
+            keys.put(listener + "sasl.oauthbearer.allow.unverified.issuer", "true"); // the tests' tokens have none
             keys.put(listener + "sasl.oauthbearer.token.endpoint.url",
                 "file:" + Files.writeString(node.file("." + listener + "token"), sign(claims.toJson())));
         }
