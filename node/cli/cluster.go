@@ -158,7 +158,7 @@ func planFor(data string, nodes int) (*plan, error) {
 		return nil, err
 	}
 	aside := path + ".tmp"
-	if err := os.WriteFile(aside, append(text, '\n'), 0o644); err != nil {
+	if err := os.WriteFile(aside, append(text, '\n'), 0o640); err != nil {
 		return nil, err
 	}
 	return p, os.Rename(aside, path)

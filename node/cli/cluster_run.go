@@ -179,7 +179,7 @@ func (c *clusterRun) outcome() error {
 // start starts a node. It is in a process group of its own: a Ctrl-C reaches this process, which stops them all.
 func (c *clusterRun) start(n planNode) error {
 	node := &clusterNode{planNode: n, log: filepath.Join(c.data, fmt.Sprintf("n%d.log", n.ID))}
-	file, err := os.OpenFile(node.log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	file, err := os.OpenFile(node.log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o640)
 	if err != nil {
 		return err
 	}

@@ -214,6 +214,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	if err != nil {
 		return f.suggestDiagnosis(err, cfg)
 	}
+	makeFilesPrivate(cfg, &options, log)
 	maintainReserves(node, &options)
 	adm.Stats(func() any { return stats(node, options.FS) })
 	beside := new(embeddedServices)

@@ -32,6 +32,7 @@ type Store struct {
 	base    string
 	timeout time.Duration
 	calls   chan struct{}
+	dirMode fs.FileMode // before the umask; files get it without the execute bits
 
 	knownDirs   sync.Map // the store directories in which a request has succeeded
 	lastCleanup sync.Map // by store directory, when its temporary files were last removed
@@ -40,8 +41,12 @@ type Store struct {
 // New returns the store of a cluster whose keys begin with prefix. It does not access the file system: the first Put
 // creates the directory.
 func New(prefix string, timeout time.Duration) *Store {
-	return &Store{base: pathOf(prefix), timeout: timeout, calls: make(chan struct{}, maxCalls)}
+	return &Store{base: pathOf(prefix), timeout: timeout, calls: make(chan struct{}, maxCalls), dirMode: 0o770}
 }
+
+// Share leaves it to the umask whether other users can read new objects. By default, only the owner and the group can.
+// Call it before the first request.
+func (s *Store) Share() { s.dirMode = 0o777 }
 
 func pathOf(key string) string {
 	if runtime.GOOS == "windows" && filepath.VolumeName(key) != "" {

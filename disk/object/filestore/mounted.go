@@ -22,6 +22,18 @@ const (
 	conflictName = "conflict"
 )
 
+// Directories returns the store directories in a base directory.
+func Directories(base string) (dirs []string) {
+	entries, _ := os.ReadDir(base) // the base does not exist before the first upload
+	for _, entry := range entries {
+		dir := filepath.Join(base, entry.Name())
+		if info, err := os.Stat(filepath.Join(dir, ownerName)); err == nil && !info.IsDir() {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
+}
+
 // storeDirectory returns the first directory below the base that contains path, or else path's own directory.
 func (s *Store) storeDirectory(path string) string {
 	if first, _, ok := strings.Cut(s.relative(path), string(filepath.Separator)); ok {

@@ -43,18 +43,18 @@ func (s *Store) write(path string, body io.Reader, watch *progress.Watch, rename
 		return err
 	}
 	top := s.storeDirectory(path)
-	if err := makeDirectory(top); err != nil {
+	if err := makeDirectory(top, s.dirMode); err != nil {
 		return err
 	}
 	s.knownDirs.Store(top, true)
 	s.removeAbandoned(top)
 	temporary := filepath.Join(top, temporaryPrefix+rand.Text())
-	file, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	file, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, s.dirMode&^0o111)
 	if err != nil {
 		return err
 	}
 	if err = errors.Join(copyAndSync(file, body, watch), file.Close()); err == nil {
-		err = renameAndSync(temporary, path, top, rename)
+		err = s.renameAndSync(temporary, path, top, rename)
 	}
 	if err != nil {
 		_ = os.Remove(temporary) // removeAbandoned tries again
@@ -78,9 +78,9 @@ func copyAndSync(file *os.File, body io.Reader, watch *progress.Watch) error {
 }
 
 // renameAndSync renames a complete file, and syncs the directories from the file's up to top.
-func renameAndSync(temporary, path, top string, rename func(from, to string) error) (err error) {
+func (s *Store) renameAndSync(temporary, path, top string, rename func(from, to string) error) (err error) {
 	for range 100 { // a concurrent Delete may remove the directory while it is empty
-		if err = os.MkdirAll(filepath.Dir(path), 0o777); err == nil {
+		if err = os.MkdirAll(filepath.Dir(path), s.dirMode); err == nil {
 			err = rename(temporary, path)
 		}
 		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) {
@@ -97,16 +97,17 @@ func renameAndSync(temporary, path, top string, rename func(from, to string) err
 	return err
 }
 
-// makeDirectory creates a directory and its parents durably.
-func makeDirectory(dir string) error {
+// makeDirectory creates a directory and its parents durably. The mode does not apply to the parents, because Iceberg
+// tables can share them.
+func makeDirectory(dir string, mode fs.FileMode) error {
 	parent := filepath.Dir(dir)
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {
 		return err
 	}
-	if err := makeDirectory(parent); err != nil {
+	if err := makeDirectory(parent, 0o777); err != nil {
 		return err
 	}
-	if err := os.Mkdir(dir, 0o777); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := os.Mkdir(dir, mode); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return syncDirectory(parent)

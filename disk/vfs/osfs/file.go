@@ -37,7 +37,7 @@ type syncers struct {
 
 func (f *FS) open(path string, flags int, verb string) (*File, error) {
 	full := f.full(path)
-	fd, err := retry(func() (int, error) { return unix.Open(full, flags|unix.O_CLOEXEC, 0o644) })
+	fd, err := retry(func() (int, error) { return unix.Open(full, flags|unix.O_CLOEXEC, 0o640) })
 	if err != nil {
 		return nil, failed(verb, full, err)
 	}

@@ -33,7 +33,7 @@ var _ vfs.File = (*File)(nil)
 
 func (f *FS) open(path string, flags int, verb string) (*File, error) {
 	full := f.full(path)
-	file, err := os.OpenFile(full, flags, 0o644)
+	file, err := os.OpenFile(full, flags, 0o640)
 	if err != nil {
 		return nil, failed(verb, full, err)
 	}

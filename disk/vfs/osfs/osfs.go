@@ -49,7 +49,7 @@ func (f *FS) Create(path string) (vfs.File, error) {
 // Mkdir makes one directory.
 func (f *FS) Mkdir(path string) error {
 	full := f.full(path)
-	return failed("mkdir", full, os.Mkdir(full, 0o755))
+	return failed("mkdir", full, os.Mkdir(full, 0o750))
 }
 
 // Rename gives a file or directory another name, replacing a file of that name.

@@ -10,6 +10,7 @@ import (
 	"odradek/core/config"
 	"odradek/disk/object"
 	"odradek/disk/object/connect"
+	"odradek/disk/object/filestore"
 	"odradek/internal/services/iceberg/restcatalog"
 	"odradek/internal/services/iceberg/table"
 )
@@ -40,6 +41,9 @@ func Open(o Options) (*Lake, error) {
 		store, _, err := connect.Open(o.URL, o.Timeout)
 		if err != nil {
 			return nil, fmt.Errorf("iceberg.url: %w", err)
+		}
+		if directory, ok := store.(*filestore.Store); ok {
+			directory.Share() // query engines run as other users
 		}
 		l.Files.Store = store.(object.Creator)
 	}
