@@ -529,7 +529,7 @@ var NodeKeys = slices.Concat([]Key{
 		Doc: "Whether the broker accepts OAuth tokens with any audience when sasl.oauthbearer.expected.audience " +
 			"is empty."},
 	{Name: "sasl.oauthbearer.allow.unverified.issuer", Type: Bool, Default: "false",
-		Doc: "Set to true to suppress the warning that sasl.oauthbearer.expected.issuer is empty."},
+		Doc: "Whether the broker accepts OAuth tokens of any issuer when sasl.oauthbearer.expected.issuer is empty."},
 	{Name: "sasl.oauthbearer.clock.skew.seconds", Type: Int, Default: "30", Min: math.MinInt32, Max: math.MaxInt32,
 		Doc: "Clock difference in seconds that the broker tolerates when it checks the validity period of an " +
 			"OAuth token."},
@@ -537,7 +537,8 @@ var NodeKeys = slices.Concat([]Key{
 		Doc: "Accepted audiences of OAuth tokens. A token must contain one of them. If empty, the broker rejects " +
 			"tokens that have an audience."},
 	{Name: "sasl.oauthbearer.expected.issuer", Type: String,
-		Doc: "Issuer that an OAuth token must contain. If empty, the broker accepts any issuer."},
+		Doc: "Issuer that an OAuth token must contain. OAUTHBEARER requires it, unless " +
+			"sasl.oauthbearer.allow.unverified.issuer is true."},
 	{Name: "sasl.oauthbearer.jwks.endpoint.refresh.ms", Type: Long, Default: "3600000", Min: math.MinInt64, Max: math.MaxInt64,
 		Doc: "Interval in milliseconds at which the broker reloads the identity provider's public keys (JWKS). A " +
 			"token with an unknown key triggers an immediate reload."},
@@ -707,8 +708,7 @@ var NodeKeys = slices.Concat([]Key{
 	{Name: HTTPProxyListenerKey, Type: String, Internal: true,
 		Doc: "Address, as HOST:PORT, of the HTTP API for producing and reading records. The usual port is 8082. An " +
 			"empty value disables it."},
-	{Name: "http.proxy.ssl", Type: Bool, Default: "false", Internal: true,
-		Doc: "Whether http.proxy.listener uses TLS, with the node's certificate."},
+	{Name: "http.proxy.ssl", Type: Bool, Optional: true, Internal: true, Doc: HTTPSDoc(HTTPProxyListenerKey)},
 	{Name: "schema.registry.advertised.url", Type: String, Internal: true,
 		Doc: "URL of this node's schema registry that the CLI and the console discover. If empty, the node derives " +
 			"it from schema.registry.listener."},
@@ -735,8 +735,7 @@ var NodeKeys = slices.Concat([]Key{
 	{Name: RegistryRestoredKey, Type: String, Internal: true,
 		Doc: "Identifies the latest restore, as a dynamic property for all brokers. After it changes, the schema " +
 			"registry skips the IDs that the backup may lack. odradek restore sets it."},
-	{Name: "schema.registry.ssl", Type: Bool, Default: "false", Internal: true,
-		Doc: "Whether schema.registry.listener uses TLS, with the node's certificate."},
+	{Name: "schema.registry.ssl", Type: Bool, Optional: true, Internal: true, Doc: HTTPSDoc(RegistryListenerKey)},
 	{Name: "schema.registry.topic", Type: String, Default: "_schemas", Internal: true,
 		Doc: "Topic that stores the schemas. Use the same value on all brokers, because schema validation reads it."},
 	{Name: "schema.registry.yield.group", Type: String, Default: "schema-registry", Internal: true,

@@ -11,6 +11,13 @@ const (
 	HTTPProxyListenerKey = "http.proxy.listener"
 )
 
+// HTTPSDoc returns the description of the ssl property of an HTTP listener.
+func HTTPSDoc(listenerKey string) string {
+	return "Whether " + listenerKey + " serves only HTTPS. If this is not set and a Kafka listener uses TLS, it " +
+		"serves both HTTPS and HTTP, but accepts credentials from other machines only over HTTPS. With false, it " +
+		"also accepts them over HTTP."
+}
+
 // Dynamic properties that protect schema IDs from being assigned twice; see design record 82.
 const (
 	RegistryAssignedKey = "schema.registry.assigned.ids"

@@ -37,7 +37,7 @@ func TestConsole(t *testing.T) {
 	})
 }
 
-// startConsoleProcess starts odradek console, and returns its URL.
+// startConsoleProcess starts odradek console, and returns its URL without the token, which the same user does not need.
 func startConsoleProcess(t *testing.T, bootstrap string) string {
 	return startConsoleWith(t, "--bootstrap", bootstrap)
 }
@@ -58,7 +58,7 @@ func startConsoleWith(t *testing.T, flags ...string) string {
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 	var output string
 	for lines := bufio.NewScanner(result); lines.Scan(); output += lines.Text() + "\n" {
-		if at := regexp.MustCompile(`http://\S+`).FindString(lines.Text()); at != "" {
+		if at := regexp.MustCompile(`http://[^\s/]+`).FindString(lines.Text()); at != "" {
 			return at
 		}
 	}

@@ -15,7 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/net/secure"
+	"odradek/internal/base/weborigin"
+	"odradek/node/internal/httptls"
 	"odradek/node/runtime"
 )
 
@@ -32,32 +33,32 @@ type Server struct {
 	waits    atomic.Pointer[func() string] // for what, while the node starts; nil: nobody says
 	console  atomic.Pointer[http.Handler]
 	start    atomic.Pointer[startupInfo] // nil: nobody has said what starts here
-	hosts    atomic.Pointer[[]string]    // by which browsers may ask; nil: by any
+	gate     weborigin.Gate
 
 	strangers atomic.Pointer[authenticator] // nil: everybody may ask for everything
 	visit     atomic.Pointer[func(user, password, host string) error]
 	places    connLimiter
 	ring      recordingSource
 
-	certificates  *secure.Certificates // nil: it speaks plain text
-	consoleLogins atomic.Bool          // people log in to the console itself
+	tls           httptls.Policy
+	consoleLogins atomic.Bool // people log in to the console itself
 }
 
 // Listen binds the address and serves. The node is alive from here on, and ready when told so.
-func Listen(address string) (*Server, error) { return ListenGuarded(address, nil, Guard{}) }
+func Listen(address string) (*Server, error) {
+	return ListenGuarded(address, httptls.Policy{}, Guard{})
+}
 
-// ListenGuarded is Listen with TLS, unless certificates is nil, and with what strangers must show.
-func ListenGuarded(address string, certificates *secure.Certificates, guard Guard) (*Server, error) {
+// ListenGuarded is Listen with a policy for TLS and a guard.
+func ListenGuarded(address string, tls httptls.Policy, guard Guard) (*Server, error) {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	if certificates != nil {
-		l = overTLS(l, certificates)
-	}
-	s := &Server{listener: l, certificates: certificates, places: connLimiter{open: map[net.Conn]time.Time{}}}
+	s := &Server{listener: l, tls: tls, places: connLimiter{open: map[net.Conn]time.Time{}},
+		gate: weborigin.NewGate(l.Addr().String(), guard.Hosts)}
 	s.Protect(guard)
-	if certificates != nil {
+	if tls.Certificates != nil {
 		s.http.ErrorLog = log.New(io.Discard, "", 0) // else each stranger's failed handshake is a line
 	}
 	mux := http.NewServeMux()
@@ -76,8 +77,9 @@ func ListenGuarded(address string, certificates *secure.Certificates, guard Guar
 	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 	mux.HandleFunc("/", s.serveConsole)
-	s.http.Handler = s.withAuthentication(s.checkHost(mux))
+	s.http.Handler = s.guard(mux)
 	s.http.ReadHeaderTimeout, s.http.IdleTimeout, s.http.ConnState = 10*time.Second, idleMax, s.places.trackState
+	l = tls.Apply(&s.http, l)
 	go func() {
 		if err := s.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 			s.ready.Store(false)

@@ -12,16 +12,18 @@ import (
 	"odradek/core/security/access"
 	"odradek/internal/base/weborigin"
 	"odradek/node/internal/authlimit"
+	"odradek/node/internal/httptls"
 	"odradek/node/runtime"
 )
 
-// If the node authenticates its clients, unauthenticated remote clients of the admin listener get only liveness,
-// readiness, and metrics without names. Topics, groups and profiles require a local connection or authentication.
+// If the node authenticates its clients, unauthenticated clients of the admin listener get only liveness, readiness,
+// and metrics without names. Topics, groups and profiles require authentication, except from the node's own user.
 
 // Guard configures how remote clients must authenticate. If neither Logins nor Token is set, remote clients can read
 // everything except the reason why the node is not ready.
 type Guard struct {
 	Log    *slog.Logger
+	Hosts  []string          // the host names of the listener, for weborigin.Gate
 	Logins bool              // accept the credentials of cluster users, once SetAuthenticator has been called
 	Token  func(string) bool // if set, validates a token
 }
@@ -68,42 +70,76 @@ func (s *authenticator) recordFailure(host, user string, reason error) {
 	s.Log.Warn("login refused at admin.listener", "user", user, "host", host, "reason", reason.Error())
 }
 
-// withAuthentication authenticates remote clients if the listener is protected.
-func (s *Server) withAuthentication(next http.Handler) http.Handler {
+// trusts reports whether a request gets everything without credentials, because it comes from the node's machine. If
+// the listener is protected, it must also come from the node's user.
+func (s *Server) trusts(r *http.Request) bool {
+	local := weborigin.Loopback(r.RemoteAddr) && weborigin.Direct(r) && s.gate.Admits(r)
+	return local && (s.strangers.Load() == nil || weborigin.SameUser(r))
+}
+
+// guard checks the host name and the credentials of each request.
+func (s *Server) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		auth := s.strangers.Load()
-		path := r.URL.Path
-		if weborigin.Loopback(r.RemoteAddr) && weborigin.Direct(r) || auth == nil && path != "/readyz" {
-			next.ServeHTTP(w, r)
+		auth, path := s.strangers.Load(), r.URL.Path
+		if isPublicPath(path) {
+			s.servePublic(w, r, auth, next)
 			return
 		}
-		user, password, given := credentials(r)
-		private := strings.HasPrefix(path, "/metrics/") || strings.HasPrefix(path, "/debug/") ||
-			!isPublicPath(path) && auth.Token != nil && !s.consoleLogins.Load()
+		diagnostic := strings.HasPrefix(path, "/metrics/") || strings.HasPrefix(path, "/debug/")
+		signsIn := !diagnostic && s.consoleLogins.Load() // the console authenticates its own users
+		protected := auth != nil && !signsIn && (diagnostic || auth.Token != nil)
+		named := s.gate.Knows(r) || diagnostic && s.gate.Admits(r)
+		// The page of another site has no credentials, so a path that requires them can have any host name.
+		anyName := s.gate.Exposed && (protected || signsIn)
 		switch {
-		case auth == nil:
-			serveReadinessOnly(w, r, next)
-		case !isPublicPath(path) && !private: // The console authenticates its own users.
+		case !named && !anyName:
+			http.Error(w, weborigin.UnknownHost(r), http.StatusMisdirectedRequest)
+		case !protected || s.trusts(r):
 			next.ServeHTTP(w, r)
-		case given:
-			if status, reason := s.authenticate(auth, r, user, password); status != http.StatusOK {
-				reject(w, status, reason)
-				return
-			}
-			next.ServeHTTP(w, r)
-		case private:
-			reject(w, http.StatusUnauthorized,
-				"authentication required: use HTTP basic authentication as a user with DESCRIBE permission on the "+
-					"cluster, send a token (as a bearer token or as the password), or connect from the node's own "+
-					"machine; without authentication, /metrics returns metrics without names")
-		case path == "/metrics":
-			serveAnonymousMetrics(w, r, next)
-		case path == "/readyz":
-			serveReadinessOnly(w, r, next)
 		default:
-			next.ServeHTTP(w, r)
+			s.serveAuthenticated(w, r, auth, next)
 		}
 	})
+}
+
+// servePublic serves a probe or /metrics. Supervisors use any host name and no credentials, so such requests get a
+// response without details instead of an error.
+func (s *Server) servePublic(w http.ResponseWriter, r *http.Request, auth *authenticator, next http.Handler) {
+	_, _, given := credentials(r)
+	metrics := r.URL.Path == "/metrics"
+	open := !metrics && r.URL.Path != "/readyz" // liveness has no details
+	if metrics && auth == nil {
+		open = s.gate.Admits(r)
+	}
+	// A scraper must learn that its credentials are refused, but a probe must not fail for that reason.
+	verifies := given && auth != nil && (metrics || !s.tls.Refuses(r))
+	switch {
+	case open || s.trusts(r):
+		next.ServeHTTP(w, r)
+	case verifies:
+		s.serveAuthenticated(w, r, auth, next)
+	case metrics:
+		serveAnonymousMetrics(w, r, next)
+	default:
+		serveReadinessOnly(w, r, next)
+	}
+}
+
+// serveAuthenticated serves a request only if it has valid credentials.
+func (s *Server) serveAuthenticated(w http.ResponseWriter, r *http.Request, auth *authenticator, next http.Handler) {
+	user, password, given := credentials(r)
+	if s.tls.Refuses(r) {
+		reject(w, http.StatusForbidden, httptls.Refusal("admin.ssl"))
+	} else if !given {
+		reject(w, http.StatusUnauthorized,
+			"authentication required: use HTTP basic authentication as a user with DESCRIBE permission on the "+
+				"cluster, send a token (as a bearer token or as the password), or connect as the node's user on its "+
+				"Linux machine; without authentication, /metrics returns metrics without names")
+	} else if status, reason := s.authenticate(auth, r, user, password); status != http.StatusOK {
+		reject(w, status, reason)
+	} else {
+		next.ServeHTTP(w, r)
+	}
 }
 
 // authenticate returns http.StatusOK for valid credentials, and otherwise an error status and the reason.

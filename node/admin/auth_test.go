@@ -42,7 +42,7 @@ func listen(t *testing.T) *Server {
 func TestUnauthenticatedClients(t *testing.T) {
 	s := listen(t)
 	request := func(from, path, user string, header ...string) (int, string) {
-		r := httptest.NewRequest("GET", path, nil)
+		r := httptest.NewRequest("GET", "http://localhost"+path, nil)
 		if r.RemoteAddr = from + ":4711"; user != "" {
 			r.SetBasicAuth(user, "secret")
 		}
@@ -93,8 +93,8 @@ func TestUnauthenticatedClients(t *testing.T) {
 		{remote, "/metrics", "prometheus", 200, metricsText},
 		{remote, "/metrics/detail", "prometheus", 200, metricsText},
 		{remote, "/readyz", "prometheus", 503, "not ready\nthe secret is full\n"},
-		{"127.0.0.1", "/metrics/detail", "", 200, metricsText},
-		{"[::1]", "/metrics/detail", "", 200, metricsText},
+		{"127.0.0.1", "/metrics/detail", "", 401, ""}, // the node's user owns no such socket
+		{"[::1]", "/metrics", "", 200, anonymous},
 	} {
 		if code, text := request(c.from, c.path, c.user); code != c.code || c.text != "" && text != c.text {
 			t.Errorf("%s from %s as %q: %d %q", c.path, c.from, c.user, code, text)

@@ -94,13 +94,12 @@ func hashOf(text string) string {
 	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 }
 
-// serveStart serves the start page to browsers. It hides the node IDs from remote clients if the listener requires
-// authentication, and from pages that use DNS rebinding.
+// serveStart serves the start page to browsers. It hides the node IDs from other users if the listener requires
+// authentication.
 func (s *Server) serveStart(w http.ResponseWriter, r *http.Request) {
 	page := &startPage{Waits: "The node is recovering its logs, or waiting for a majority of the controllers"}
-	local := weborigin.Loopback(r.RemoteAddr)
-	if known := s.start.Load(); known != nil &&
-		(local && weborigin.Direct(r) && weborigin.Named(r, nil) || !local && s.strangers.Load() == nil) {
+	open := !weborigin.Loopback(r.RemoteAddr) && s.strangers.Load() == nil
+	if known := s.start.Load(); known != nil && (open || s.trusts(r)) {
 		page.Node, page.Since, page.Waits = strconv.Itoa(int(known.id)), known.since, capitalize(s.startupStatus())
 	}
 	var out bytes.Buffer

@@ -17,14 +17,15 @@ import (
 	"odradek/net/oauth"
 	"odradek/net/secure"
 	"odradek/node/admin"
+	"odradek/node/internal/httptls"
 	"odradek/node/runtime"
 	"odradek/node/settings"
 )
 
 // adminSetup holds the TLS and authentication settings of the admin listener.
 type adminSetup struct {
-	certificates *secure.Certificates // nil without TLS
-	guard        admin.Guard
+	tls   httptls.Policy
+	guard admin.Guard
 }
 
 // readAdmin checks the admin.* settings and reads the files that they name.
@@ -36,10 +37,10 @@ func readAdmin(cfg *config.Node, given *settings.Settings) (a adminSetup, err er
 		return a, UsageError{fmt.Errorf("invalid admin.listener=%s; expected HOST:PORT, such as 127.0.0.1:9644, or "+
 			"an empty value to disable it", cfg.AdminListener)}
 	}
-	if a.certificates, err = adminCertificates(given); err != nil {
+	if a.tls, err = adminTLS(cfg, given); err != nil {
 		return a, UsageError{fmt.Errorf("admin.ssl: %w", err)}
 	}
-	a.guard.Logins = requiresAuth(cfg, given.Entries())
+	a.guard.Logins, a.guard.Hosts = requiresAuth(cfg, given.Entries()), hostNames(cfg.AdminListener, cfg, given)
 	if token := given.Process("admin.token.file"); token != "" {
 		if _, err := readSecret(token, minTokenLength); err != nil {
 			return a, UsageError{fmt.Errorf("admin.token.file: %w", err)}
@@ -61,12 +62,12 @@ func listenAdmin(ctx context.Context, cfg *config.Node, a adminSetup, log *slog.
 		return nil, nil
 	}
 	a.guard.Log = log
-	adm, err := admin.ListenGuarded(cfg.AdminListener, a.certificates, a.guard)
+	adm, err := admin.ListenGuarded(cfg.AdminListener, a.tls, a.guard)
 	if err != nil {
 		return nil, adminBindError(err)
 	}
 	go adm.Renew(ctx, log)
-	warnAdminExposed(log, adm, a.guard.Logins || a.guard.Token != nil, a.certificates != nil)
+	warnAdminExposed(log, adm, a.guard.Logins || a.guard.Token != nil, a.tls.Only || a.tls.Protects)
 	adm.Starting(cfg.NodeID)
 	return adm, nil
 }
@@ -85,17 +86,29 @@ func warnAdminExposed(log *slog.Logger, adm *admin.Server, authenticated, encryp
 	}
 }
 
-// adminCertificates reads the admin listener's own certificates, or else the node's. It returns nil if the listener
-// does not use TLS.
+// adminTLS returns the TLS policy of the admin listener.
+func adminTLS(cfg *config.Node, given *settings.Settings) (p httptls.Policy, err error) {
+	stated := given.Process("admin.ssl")
+	if stated == "true" {
+		p.Certificates, err = adminCertificates(given)
+		p.Only = true
+		return p, err
+	}
+	if given.Process("admin.ssl.keystore.location") != "" {
+		return p, errors.New("admin.ssl.keystore.location has no effect without admin.ssl=true; set " +
+			"admin.ssl=true or remove the key")
+	}
+	listeners, _ := security.Read(cfg, given.Entries()) // The Kafka listeners report an error.
+	if source := httptls.Source(listeners, cfg); source != nil {
+		source.TLS.ClientAuth = security.NoCertificate
+		p = httptls.Inherit(&source.TLS, stated != "")
+	}
+	return p, nil
+}
+
+// adminCertificates reads the admin listener's own certificates, or else the node's.
 func adminCertificates(given *settings.Settings) (*secure.Certificates, error) {
 	adminKeystore := given.Process("admin.ssl.keystore.location")
-	if given.Process("admin.ssl") != "true" {
-		if adminKeystore != "" {
-			return nil, errors.New("admin.ssl.keystore.location has no effect without admin.ssl=true; set " +
-				"admin.ssl=true or remove the key")
-		}
-		return nil, nil
-	}
 	t, err := security.ReadTLS(func(key string) (value string, ok bool) {
 		if adminKeystore != "" && strings.HasPrefix(key, "ssl.key") {
 			return adminKeystore, key == "ssl.keystore.location"

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"os"
+	"slices"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -111,9 +113,6 @@ func (a *embeddedServices) attach(b *Services, node *runtime.Node, adm *admin.Se
 	adm.Metrics(metrics.Handlers(node, collectors...))
 	host, _, _ := net.SplitHostPort(adm.Addr().String())
 	local := weborigin.Loopback(host)
-	if local {
-		adm.Hosts(parseHosts(given.Process("console.hosts")))
-	}
 	if b.Console == nil {
 		return
 	}
@@ -177,7 +176,8 @@ func consoleRejectionReason(
 		return ""
 	}
 	if !local && r.TLS == nil {
-		return "passwords would be sent unencrypted: " + elsewhere + ", or set admin.ssl=true"
+		return "passwords would be sent unencrypted: use https://, which needs TLS on a Kafka listener or " +
+			"admin.ssl=true, or " + elsewhere
 	}
 	for acl := range node.Image().ACLs() {
 		if acl.Host != "*" { // the broker would see the host of this console, not the browser's
@@ -186,6 +186,19 @@ func consoleRejectionReason(
 		}
 	}
 	return ""
+}
+
+// hostNames returns the names under which browsers may reach an HTTP listener of the node without credentials.
+func hostNames(address string, cfg *config.Node, given *settings.Settings) []string {
+	names := []string{given.Process("console.hosts"), given.Process("console.url"), cfg.Registry.AdvertisedURL}
+	if !weborigin.Loopback(address) {
+		machine, _ := os.Hostname()
+		names = append(names, machine, address)
+		for _, l := range slices.Concat(cfg.Advertised, cfg.Listeners) {
+			names = append(names, l.Host)
+		}
+	}
+	return parseHosts(strings.Join(names, ","))
 }
 
 // parseHosts parses a comma-separated list of host names. It strips any scheme, port and path, so that URLs can be

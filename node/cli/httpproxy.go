@@ -15,7 +15,8 @@ func readProxy(cfg *config.Node, given *settings.Settings, log *slog.Logger) (*h
 		return nil, nil
 	}
 	endpoint, err := httpapi.New(httpapi.Options{Name: "http.proxy", Address: cfg.HTTPProxy.Listener,
-		TLS: cfg.HTTPProxy.TLS, Hosts: parseHosts(given.Process("console.hosts")), Log: log}, cfg, given.Entries())
+		TLS: cfg.HTTPProxy.TLS, Hosts: hostNames(cfg.HTTPProxy.Listener, cfg, given), Log: log},
+		cfg, given.Entries())
 	if err != nil {
 		return nil, UsageError{err}
 	}

@@ -43,8 +43,8 @@ func readRegistry(cfg *config.Node, given *settings.Settings, log *slog.Logger) 
 	}
 	r.optional = given.Origin(config.RegistryListenerKey) == settings.Embedded
 	r.endpoint, err = httpapi.New(httpapi.Options{Name: "schema.registry", Address: cfg.Registry.Listener,
-		TLS: cfg.Registry.TLS, Hosts: parseHosts(given.Process("console.hosts") + "," + cfg.Registry.AdvertisedURL),
-		Log: log}, cfg, given.Entries())
+		TLS: cfg.Registry.TLS, Hosts: hostNames(cfg.Registry.Listener, cfg, given), Log: log},
+		cfg, given.Entries())
 	if missing := runtime.CheckBrokerEndpoint(cfg, given.Entries()); err == nil && missing != nil {
 		err = fmt.Errorf("%s: %w", config.RegistryListenerKey, missing)
 	}
@@ -88,6 +88,9 @@ func (r *registryListener) listen(b *Services, o *runtime.Options) error {
 	}
 	if r.endpoint != nil {
 		o.Config = append(o.Config, contract.KeyValue{Key: config.RegistryListenerKey, Value: r.endpoint.Address()})
+		if r.endpoint.NeedsTLS() { // the advertised URL then begins with https
+			o.Config = append(o.Config, contract.KeyValue{Key: "schema.registry.ssl", Value: "true"})
+		}
 	} else if r.optional {
 		o.Config = slices.DeleteFunc(o.Config,
 			func(e contract.KeyValue) bool { return e.Key == config.RegistryListenerKey })

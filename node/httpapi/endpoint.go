@@ -4,7 +4,6 @@ package httpapi
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"net"
@@ -29,10 +28,10 @@ const (
 
 // Options describe an endpoint.
 type Options struct {
-	Name    string // the prefix of its configuration keys, such as "schema.registry"
-	Address string // HOST:PORT
-	TLS     bool
-	Hosts   []string // the names that a loopback listener accepts in the Host header, in addition to its own
+	Name    string   // the prefix of its configuration keys, such as "schema.registry"
+	Address string   // HOST:PORT
+	TLS     bool     // serve only HTTPS
+	Hosts   []string // the host names of the listener, for weborigin.Gate
 	Log     *slog.Logger
 }
 
@@ -68,10 +67,21 @@ func (e *Endpoint) Listen() (err error) {
 	host, _, _ := net.SplitHostPort(e.options.Address)
 	_, port, _ := net.SplitHostPort(e.listener.Addr().String())
 	e.options.Address = net.JoinHostPort(host, port)
-	if e.policy.passwords && !e.options.TLS && !weborigin.Loopback(host) {
+	if e.takesRemotePasswords() && !e.NeedsTLS() {
 		e.options.Log.Warn("http-credentials-unencrypted", "listener", e.key(), "hint", e.options.Name+".ssl=true")
 	}
 	return nil
+}
+
+func (e *Endpoint) takesRemotePasswords() bool {
+	return e.policy.passwords && !weborigin.Loopback(e.options.Address)
+}
+
+// NeedsTLS reports whether the endpoint's clients must use HTTPS.
+func (e *Endpoint) NeedsTLS() bool {
+	certificatesOnly := e.policy.required && !e.policy.passwords
+	protected := e.policy.tls.Protects && e.takesRemotePasswords()
+	return e.policy.tls.Only || certificatesOnly || protected
 }
 
 // Address returns the configured host with the bound port.
@@ -79,7 +89,7 @@ func (e *Endpoint) Address() string { return e.options.Address }
 
 // URL returns the URL of the bound address.
 func (e *Endpoint) URL() string {
-	if e.options.TLS {
+	if e.NeedsTLS() {
 		return "https://" + e.listener.Addr().String()
 	}
 	return "http://" + e.listener.Addr().String()
@@ -89,18 +99,14 @@ func (e *Endpoint) URL() string {
 func (e *Endpoint) Serve(node Node, handler http.Handler) {
 	ctx, stop := context.WithCancel(context.Background())
 	e.stop = stop
-	listener := e.listener
-	if certificates := e.policy.certificates; certificates != nil {
-		listener = tls.NewListener(listener, &tls.Config{
-			GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return certificates.Server(), nil },
-		})
+	if e.policy.tls.Certificates != nil {
 		go e.renewCertificates(ctx)
 	}
 	e.server = &http.Server{Handler: e.Guard(node, handler), ReadHeaderTimeout: headerTimeout,
 		ReadTimeout: requestTimeout, WriteTimeout: responseTimeout, IdleTimeout: idleTimeout,
 		MaxHeaderBytes: maxHeaderBytes, ConnState: e.connections.track, ConnContext: withConnection,
 		ErrorLog: e.errorLog()}
-	go e.server.Serve(listener)
+	go e.server.Serve(e.policy.tls.Apply(e.server, e.listener))
 }
 
 func (e *Endpoint) renewCertificates(ctx context.Context) {
@@ -109,7 +115,7 @@ func (e *Endpoint) renewCertificates(ctx context.Context) {
 	for {
 		select {
 		case <-ticker.C:
-			e.policy.certificates.Renew(e.options.Log, e.key())
+			e.policy.tls.Certificates.Renew(e.options.Log, e.key())
 		case <-ctx.Done():
 			return
 		}

@@ -10,6 +10,7 @@ import (
 	"odradek/core/security/access"
 	"odradek/internal/base/weborigin"
 	"odradek/net/secure"
+	"odradek/node/internal/httptls"
 )
 
 // The error codes of Confluent's REST APIs.
@@ -49,21 +50,27 @@ func WriteError(w http.ResponseWriter, code int, message string) {
 // Guard returns a handler that rejects requests from foreign web pages, authenticates the others, and passes them to
 // next with a Caller in their context.
 func (e *Endpoint) Guard(node Node, next http.Handler) http.Handler {
-	origins, loopback := http.NewCrossOriginProtection(), weborigin.Loopback(e.options.Address)
+	origins, gate := http.NewCrossOriginProtection(), weborigin.NewGate(e.options.Address, e.options.Hosts)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		caller := &Caller{node: node, log: e.options.Log,
 			Subject: access.Subject{Principal: access.Anonymous(), Host: access.Host(r.RemoteAddr), Listener: e.key()}}
+		// The page of another site has no credentials, so a listener that requires them can have any name.
+		needsName := !gate.Exposed || !e.requiresCredentials(node)
 		switch {
-		case loopback && !weborigin.Named(r, e.options.Hosts):
-			WriteError(w, forbidden, fmt.Sprintf("This loopback listener does not accept the host name %q; use "+
-				"localhost, or add the name to console.hosts.", r.Host))
+		case needsName && !gate.Admits(r):
+			WriteError(w, forbidden, "Request rejected: "+weborigin.UnknownHost(r)+".")
 		case origins.Check(r) != nil:
 			WriteError(w, forbidden, "Cross-origin requests from a browser are not allowed.")
 		case e.authenticate(w, r, caller):
 			e.admit(w, r, caller, next)
 		}
 	})
+}
+
+func (e *Endpoint) requiresCredentials(node Node) bool {
+	passwords, certificates := node.Authenticates()
+	return e.policy.required || passwords || certificates
 }
 
 // admit serves a request, unless its principal would occupy more than its share of the connections.
@@ -110,6 +117,9 @@ func (e *Endpoint) authenticate(w http.ResponseWriter, r *http.Request, c *Calle
 	var err error
 	passwords, certificates := c.node.Authenticates() // dynamic properties can add listeners
 	switch passwords = passwords || e.policy.passwords; {
+	case passwords && e.policy.tls.Refuses(r):
+		WriteError(w, forbidden, "Request rejected: "+httptls.Refusal(e.options.Name+".ssl")+".")
+		return false
 	case passwords && given:
 		c.User, c.Secret = user, security.Secret(secret)
 		var blocked bool

@@ -52,7 +52,7 @@ func newEndpoint(t *testing.T, withTLS bool, set ...string) (*Endpoint, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return New(Options{Name: "test", Address: "127.0.0.1:0", TLS: withTLS, Hosts: []string{"allowed.test"},
+	return New(Options{Name: "schema.registry", Address: "127.0.0.1:0", TLS: withTLS, Hosts: []string{"allowed.test"},
 		Log: slog.New(slog.DiscardHandler)}, cfg, given.Entries())
 }
 
@@ -144,13 +144,16 @@ func TestMutualTLS(t *testing.T) {
 	set := []string{"listeners=SSL://127.0.0.1:1", "inter.broker.listener.name=SSL", "ssl.client.auth=required",
 		"ssl.keystore.location=" + ca.Identity("node"), "ssl.truststore.location=" + ca.Path("ca.pem"),
 		"ssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/"}
-	if _, err := newEndpoint(t, false, set...); !strings.Contains(fmt.Sprint(err), "test.ssl=true") {
-		t.Errorf("without TLS: %v", err)
-	}
 	if _, err := newEndpoint(t, true); !strings.Contains(fmt.Sprint(err), "ssl.keystore.location") {
 		t.Errorf("without a certificate: %v", err)
 	}
-	e, err := newEndpoint(t, true, set...)
+	for _, onlyTLS := range []bool{true, false} {
+		checkMutualTLS(t, ca, onlyTLS, set)
+	}
+}
+
+func checkMutualTLS(t *testing.T, ca *testcerts.Authority, onlyTLS bool, set []string) {
+	e, err := newEndpoint(t, onlyTLS, set...)
 	if err == nil {
 		err = e.Listen()
 	}

@@ -13,17 +13,17 @@ import (
 // ProcessKeys configure the process that hosts a node. The core never sees them, and DescribeConfigs does not return
 // them.
 var ProcessKeys = []config.Key{
-	{Name: "admin.ssl", Type: config.String, Default: "false", Valid: []string{"false", "true"},
-		Doc: "Whether admin.listener uses TLS (HTTPS). The certificate comes from admin.ssl.keystore.location, or " +
-			"else from ssl.keystore.location."},
+	{Name: "admin.ssl", Type: config.String, Valid: []string{"", "false", "true"},
+		Doc: config.HTTPSDoc("admin.listener") + " With true, the certificate comes from " +
+			"admin.ssl.keystore.location, or else from ssl.keystore.location."},
 	{Name: "admin.ssl.keystore.location", Type: config.String,
 		Doc: "Path of a PEM file with a separate private key and certificate for admin.listener."},
 	{Name: "admin.token.file", Type: config.String,
-		Doc: "Path of a file with a bearer token. Remote clients that present the token can access all endpoints of " +
+		Doc: "Path of a file with a bearer token. Clients that present the token can access all endpoints of " +
 			"admin.listener."},
 	{Name: "console.hosts", Type: config.List,
-		Doc: "Host names, in addition to the loopback names, that browsers can use to reach an admin.listener that " +
-			"is bound to a loopback address."},
+		Doc: "Host names, in addition to the node's own, under which browsers can reach the console, the schema " +
+			"registry and the HTTP API without credentials."},
 	{Name: "console.mode", Type: config.String, Valid: []string{"", "off", "read", "write"},
 		Doc: "Access mode of the web console on admin.listener: off, read (read-only) or write. If empty, the mode " +
 			"is write on a loopback address and off on other addresses."},

@@ -30,7 +30,8 @@ func Console() *cobra.Command {
 		Use: "console", Short: "Run the web console for any Kafka-compatible cluster",
 		Long: "Serve a web console that shows the topics, messages, schemas, consumer groups and brokers of an " +
 			"Odradek or Apache Kafka cluster. The console uses the credentials and permissions of this command. It " +
-			"listens only on a loopback address, so other hosts cannot reach it.",
+			"listens only on a loopback address, and prints a URL with a random token that keeps out the other " +
+			"users of the machine.",
 		Example: `  odradek console
   odradek console --bootstrap broker-1:9092 --config client.properties
   odradek console --bootstrap broker-1:9092 --name shop-prod --color red
@@ -59,12 +60,7 @@ func Console() *cobra.Command {
 		}
 		pages, err := console.New(console.Options{Cluster: s.config.client, ReadOnly: readOnly, Bootstrap: bootstrap,
 			Connection: connection, Backup: backup,
-			Registry: registry, Name: name, Color: color, Refuse: func(r *http.Request) string {
-				if !weborigin.Named(r, nil) || !weborigin.Direct(r) {
-					return "this console accepts only local requests: open the URL that odradek console printed"
-				}
-				return ""
-			}})
+			Registry: registry, Name: name, Color: color})
 		if err != nil {
 			return err
 		}
@@ -73,8 +69,9 @@ func Console() *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("--listen: %w", err)
 		}
-		s.say("odradek: serving the console at http://%s for %s; press Ctrl-C to stop", l.Addr(), bootstrap)
-		return serveUntil(ctx, l, pages)
+		guarded, path := weborigin.OwnerOnly(pages, l.Addr().(*net.TCPAddr).Port)
+		s.say("odradek: serving the console at http://%s%s for %s; press Ctrl-C to stop", l.Addr(), path, bootstrap)
+		return serveUntil(ctx, l, guarded)
 	})
 	cmd.PreRun = func(cmd *cobra.Command, _ []string) { connection = consoleConnection(cmd) }
 	registryFlag(cmd)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -56,7 +57,7 @@ func recordingCommand() *cobra.Command {
 	flags.StringArrayVar(&f.rings, "ring", nil,
 		"recording directory of a local node, which may be running or stopped (repeatable)")
 	flags.StringVar(&f.token, "token-file", "", "file that contains the admin token (see admin.token.file)")
-	flags.BoolVar(&f.tls, "admin-ssl", false, "connect with TLS, for nodes that have admin.ssl=true")
+	flags.BoolVar(&f.tls, "admin-ssl", false, "connect with TLS, which nodes with TLS require for the token")
 	flags.StringVar(&f.ca, "admin-ca", "",
 		"PEM file with the CA certificate of the admin listeners; implies --admin-ssl")
 	return group("recording", "Save flight recordings of nodes", save)
@@ -224,6 +225,10 @@ func (f *saveFlags) downloader() (func(ctx context.Context, address string, to i
 		if resp.StatusCode != http.StatusOK {
 			body, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
 			err := fmt.Errorf("%s returned %s: %q", address, resp.Status, strings.TrimSpace(string(body)))
+			if resp.StatusCode == http.StatusForbidden && resp.TLS == nil && bytes.Contains(body, []byte("https://")) {
+				return coded{fmt.Errorf("%w; connect with --admin-ssl or --admin-ca, and pass the node's admin token "+
+					"with --token-file", err), exitAuth}
+			}
 			if resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden {
 				return coded{fmt.Errorf("%w; pass the node's admin token with --token-file", err), exitAuth}
 			}

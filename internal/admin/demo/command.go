@@ -105,7 +105,7 @@ func run(ctx context.Context, cmd *cobra.Command, listen string, port int) error
 
 // rejectRemote rejects requests through a proxy, and those of a website whose name resolves to a loopback address.
 func rejectRemote(r *http.Request) string {
-	if !weborigin.Named(r, nil) || !weborigin.Direct(r) {
+	if !weborigin.Local(r) {
 		return "the demo accepts only local requests: open the URL that odradek demo printed"
 	}
 	return ""

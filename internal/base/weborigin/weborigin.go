@@ -1,32 +1,18 @@
-// Package weborigin distinguishes requests of local users from requests that a remote web page or a proxy sent to a
-// loopback listener.
+// Package weborigin decides which requests an HTTP listener may serve without credentials. It keeps out the web pages
+// of other sites, and recognizes the process's own user (design record 150). Start reading at Gate.
 package weborigin
 
 import (
 	"net"
 	"net/http"
-	"slices"
 	"strings"
 )
 
 // Loopback reports whether a host, with or without a port, refers to this machine without a DNS lookup.
 func Loopback(host string) bool {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-	host = strings.Trim(host, "[]")
+	host = hostOf(host)
 	ip := net.ParseIP(host)
 	return strings.EqualFold(host, "localhost") || ip != nil && ip.IsLoopback()
-}
-
-// Named reports whether a request's Host header is a loopback name or an allowed name. This defends against DNS
-// rebinding: a web page can resolve its own name to 127.0.0.1 and read the responses, but its requests carry that name.
-func Named(r *http.Request, allowed []string) bool {
-	name := r.Host
-	if host, _, err := net.SplitHostPort(name); err == nil {
-		name = host
-	}
-	return Loopback(r.Host) || slices.ContainsFunc(allowed, func(a string) bool { return strings.EqualFold(a, name) })
 }
 
 // Direct reports whether a request has no header that marks it as forwarded by a proxy.
@@ -38,3 +24,6 @@ func Direct(r *http.Request) bool {
 	}
 	return true
 }
+
+// Confidential reports whether a request has reached the listener without crossing a network unencrypted.
+func Confidential(r *http.Request) bool { return r.TLS != nil || Loopback(r.RemoteAddr) }

@@ -10,7 +10,7 @@ func TestNamed(t *testing.T) {
 		"Kafka.Example:9644": true, "": false, "0.0.0.0": false} {
 		r := httptest.NewRequest("GET", "/", nil)
 		r.Host = host
-		if got := Named(r, []string{"kafka.example"}); got != want {
+		if got := (Gate{Names: []string{"kafka.example"}}).Knows(r); got != want {
 			t.Errorf("%q: %v", host, got)
 		}
 	}

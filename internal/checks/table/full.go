@@ -30,7 +30,7 @@ var featureRows = []Check{
 			"confluent-serializers"),
 		Command: "scripts/client-tools all; " + withCgo + e2eTest + "-parallel 4 .",
 		Tests: []string{"TestFranzGo", "TestOutsideJava", "TestConsole", "TestDemoTour",
-			"TestOutsideRegistryPython"}},
+			"TestOutsideRegistryPython", "TestAnotherSite"}},
 	{Name: "e2e-packages", Features: features("test-broker", "lint"), Load: Computes, Takes: 30 * second,
 		Command: withCgo + `cd internal/e2e && test -z "$(gofmt -l . | tee /dev/stderr)" && go vet ./... && ` +
 			goTest + "$(go list ./... | grep -v -e /e2e$ -e /safety$ -e /iceberg$)"},

@@ -52,13 +52,13 @@ type response struct {
 	Error  *struct{ Message string }
 }
 
-// Open starts a browser with a temporary profile, which Close removes.
-func Open(ctx context.Context, program string) (*Page, error) {
+// Open starts a browser with a temporary profile, which Close removes. The flags are those of Chromium.
+func Open(ctx context.Context, program string, flags ...string) (*Page, error) {
 	dir, err := os.MkdirTemp("", "browser-")
 	if err != nil {
 		return nil, err
 	}
-	p, err := start(ctx, program, dir)
+	p, err := start(ctx, program, dir, flags)
 	if err != nil {
 		return nil, errors.Join(err, removeProfile(dir))
 	}
@@ -86,7 +86,7 @@ func removeProfile(dir string) error {
 	}
 }
 
-func start(ctx context.Context, program, dir string) (*Page, error) {
+func start(ctx context.Context, program, dir string, flags []string) (*Page, error) {
 	browserIn, toBrowser, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -98,6 +98,7 @@ func start(ctx context.Context, program, dir string) (*Page, error) {
 	cmd := exec.CommandContext(ctx, program, "--headless=new", "--remote-debugging-pipe", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
 		"--window-size=1280,900",
 		"--disable-background-networking", "--disable-component-update", "--disable-sync", "--hide-scrollbars", "--user-data-dir="+dir, "about:blank")
+	cmd.Args = append(cmd.Args, flags...)
 	cmd.ExtraFiles = []*os.File{browserIn, browserOut}    // descriptors 3 and 4
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that Close reaches its children
 	if err := cmd.Start(); err != nil {
