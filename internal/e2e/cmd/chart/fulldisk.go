@@ -23,7 +23,8 @@ func (c *cluster) fullDiskScenario(ctx context.Context) error {
 	}
 	defer unix.Unmount(volume, unix.MNT_DETACH)
 	if err := errors.Join(c.applyDefinitions(ctx), c.createNamespace("restricted"), c.installWithOperator(ctx,
-		`{external: {enabled: true, type: NodePort}, config: {offsets.topic.num.partitions: 3}}`)); err != nil {
+		`{external: {enabled: true, allowUnauthenticated: true, type: NodePort},
+		config: {offsets.topic.num.partitions: 3}}`)); err != nil {
 		return err
 	}
 	l, err := c.startLoad(ctx, nil)

@@ -174,7 +174,7 @@ func (c *cluster) checkRacks(ctx context.Context, l *load) error {
 
 func (c *cluster) nodePortScenario(ctx context.Context) error {
 	c.cliFlags = nil
-	l, err := c.installUnderLoad(ctx, `{external: {enabled: true, type: NodePort},
+	l, err := c.installUnderLoad(ctx, `{external: {enabled: true, allowUnauthenticated: true, type: NodePort},
 		tolerations: [{key: dedicated, operator: Exists}], config: {offsets.topic.num.partitions: 5}}`, nil)
 	if err != nil {
 		return err

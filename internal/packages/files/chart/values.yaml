@@ -49,6 +49,7 @@ users:
 # EXTERNAL has the same TLS and authentication settings as the listener for clients inside the cluster.
 external:
   enabled: false
+  allowUnauthenticated: false # enable external access even though anyone who reaches it can read and delete all data
   type: LoadBalancer # or NodePort
   port: 9095 # port of the Services
   # Each pod advertises the address of its load balancer or of its Kubernetes node, unless you set one of these two:
@@ -62,6 +63,12 @@ external:
   externalTrafficPolicy: Cluster # Local preserves the addresses of clients
   loadBalancerClass: ""
   loadBalancerSourceRanges: []
+
+# A NetworkPolicy that admits only the pods of the release's namespace. It leaves open the listener EXTERNAL, and the
+# admin listener unless that serves the console.
+networkPolicy:
+  enabled: auto # true, false or auto: for a cluster without authentication, but an upgrade never adds the policy
+  namespaces: [] # the names of other namespaces to admit
 
 # Serve the schema registry on port 8081 of each pod, with the same TLS certificate, users and ACLs as Kafka clients.
 registry:

@@ -102,7 +102,7 @@
     priorityClassName: high
     serviceAccount: {name: mine}
     rbac: {create: false}
-    external: {enabled: true, type: NodePort, firstNodePort: 30000, domain: example.test}
+    external: {enabled: true, allowUnauthenticated: true, type: NodePort, firstNodePort: 30000, domain: example.test}
     config: {advertised.listeners: "CLIENTS://$(POD).example.test:9092"}
   has:
     - 'priorityClassName: "high"'
@@ -142,7 +142,7 @@
   has: ["bootstrap.servers=shop.prod.svc:9092", authentication is disabled]
   lacks: [security.protocol]
 - notes: true
-  values: "{tls: {secret: a}, external: {enabled: true}, config: {num.io.threads: 8}}"
+  values: "{tls: {secret: a}, external: {enabled: true, allowUnauthenticated: true}, config: {num.io.threads: 8}}"
   has: [security.protocol=SSL, authentication is disabled, EXTERNAL accepts clients, "no effect in Odradek: num.io"]
 - notes: true
   values: "config: {log.dirs: /var/lib/odradek/, controller.quorum.auto.join.enable: false}"
@@ -152,6 +152,28 @@
   values: "{tls: {secret: a}, users: {secret: b}}"
   has: [security.protocol=SASL_SSL, sasl.mechanism=SCRAM-SHA-512]
   lacks: [WARNING]
+
+# A cluster without authentication stays inside its namespace, but an upgrade takes no access away.
+- {short: true, values: "external: {enabled: true}", error: external.allowUnauthenticated}
+- {values: "external: {enabled: true}", flags: [--is-upgrade], has: [shop-external], lacks: ["kind: NetworkPolicy"]}
+- {short: true, has: ["kind: NetworkPolicy", 'values: ["prod"]', 'ports: [{"port":9644}]', network-policy]}
+- values: |
+    networkPolicy: {namespaces: [apps]}
+    external: {enabled: true, allowUnauthenticated: true}
+    config: {console.mode: read}
+  has: ['values: ["prod","apps"]', 'ports: [{"port":9095}]']
+- {values: "networkPolicy: {enabled: false}", lacks: ["kind: NetworkPolicy"]}
+- {values: "networkPolicy: {enabled: true}", flags: [--is-upgrade], has: ["kind: NetworkPolicy"]}
+- {values: "networkPolicy: null", flags: [--is-upgrade], lacks: ["kind: NetworkPolicy"]} # as with --reuse-values
+- {values: "{tls: {secret: a}, users: {secret: b}, external: {enabled: true}}", lacks: ["kind: NetworkPolicy"]}
+
+# Prometheus sends credentials over HTTPS.
+- values: &scraper |
+    tls: {secret: a}
+    users: {secret: b}
+    metrics: {serviceMonitor: {enabled: true, endpoint: {basicAuth: {username: {name: c, key: d}}}}}
+  has: ['"scheme":"https"', '"serverName":"shop.prod.svc"']
+- {values: *scraper, flags: [--set, config.admin.ssl=false], has: ['"scheme":"http"'], lacks: [serverName]}
 
 # Cluster mirroring.
 - flags: [--set, mirror.secret=sources]
@@ -175,10 +197,12 @@
 # The operator.
 - {short: true, values: "operator: null", lacks: [operator, resource-policy]} # as with --reuse-values
 - short: true
-  values: "{operator: {enabled: true, throttle: 50000000}, external: {enabled: true, type: NodePort, firstNodePort: 30000}}"
+  values: |
+    operator: {enabled: true, throttle: 50000000}
+    external: {enabled: true, allowUnauthenticated: true, type: NodePort, firstNodePort: 30000}
   has: ["kind: OdradekCluster", "kind: Deployment", 'throttle: "50000000"', '"nodePort":30000', "- --operator"]
   lacks: ["kind: StatefulSet", "kind: PodDisruptionBudget", shop-0-external, RollingUpdate, resource-policy]
-- values: "{operator: {adopt: true}, external: {enabled: true}}"
+- values: "{operator: {adopt: true}, external: {enabled: true, allowUnauthenticated: true}}"
   has: ["kind: StatefulSet", '"helm.sh/resource-policy": "keep"', Prune=false, "operator: adopt"]
   lacks: ["kind: Deployment"]
 - {values: "{operator: {enabled: true}, rbac: {create: false}}", has: ["kind: Deployment"], lacks: ["kind: Role"]}

@@ -24,6 +24,7 @@ users:
   alternatePasswordKey: ""
 external:
   enabled: false
+  allowUnauthenticated: false
   type: LoadBalancer
   port: 9095
   domain: ""
@@ -36,6 +37,9 @@ external:
   externalTrafficPolicy: Cluster
   loadBalancerClass: ""
   loadBalancerSourceRanges: []
+networkPolicy:
+  enabled: auto
+  namespaces: []
 registry:
   enabled: false
 mirror:

@@ -152,5 +152,8 @@ advertised.listeners and listener.security.protocol.map override the chart's ent
   {{- fail "metrics.serviceMonitor.enabled: Prometheus cannot reach admin.listener on a loopback address" }}
 {{- end }}
 {{- $_ := set $admin "restricted" (or .authenticates (get .user "admin.token.file")) }}
+{{- $inherits := false }}
+{{- range .listeners }}{{ if contains "SSL" .protocol }}{{ $inherits = true }}{{ end }}{{ end }}
+{{- $_ = set $admin "credentialsNeedTLS" (and $inherits (not (get .user "admin.ssl"))) }}
 {{- $_ = set . "admin" $admin }}
 {{- end }}

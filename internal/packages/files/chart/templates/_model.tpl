@@ -8,6 +8,7 @@ odradek.load validates the values and stores everything that the templates deriv
   warnings    what the notes report about the values
   listeners   a list of {name, port, portName, protocol, exposed}
   admin       {host, port, scheme, exposed}
+  isolated    whether a NetworkPolicy limits the cluster to its namespace
   published   the listeners, the admin listener and the HTTP APIs, each with {port, portName, exposed}
   operator    the values under operator, with their defaults
   keep        the annotations that keep a resource when the operator takes it over; empty unless operator.adopt is set
@@ -45,6 +46,7 @@ odradek.load validates the values and stores everything that the templates deriv
   {{- include "odradek.httpAPIs" $m }}
   {{- include "odradek.storage" $m }}
   {{- include "odradek.placement" $m }}
+  {{- include "odradek.exposure" (list $m .Release.Namespace) }}
   {{- include "odradek.properties" $m }}
   {{- include "odradek.operator" (list $m (.Files.Get "files/defaults.yaml" | fromYaml).operator .Release.Namespace) }}
   {{- $_ = set . "odradek" $m }}

@@ -78,3 +78,28 @@
   {{- end }}
 {{- end }}
 {{- end }}
+
+{{/*
+odradek.exposure keeps a cluster without authentication inside its namespace. An upgrade keeps the access that
+applications already have. It takes (list MODEL NAMESPACE).
+*/}}
+{{- define "odradek.exposure" }}
+{{- $m := index . 0 }}
+{{- $e := $m.values.external }}
+{{- if and $e.enabled (not (or $e.allowUnauthenticated $m.byName.EXTERNAL.authenticates)) }}
+  {{- $isNew := not $m.upgrades }}
+  {{- if $m.installed }}{{ $isNew = not (lookup "v1" "Service" (index . 1) (print $m.name "-external")) }}{{ end }}
+  {{- if $isNew }}
+    {{- fail (print "external.enabled would let anyone who reaches the Services read and delete all data; set "
+      "tls.secret and users.secret, or set external.allowUnauthenticated=true if the network is restricted") }}
+  {{- end }}
+{{- end }}
+{{- $open := false }}
+{{- range $m.listeners }}
+  {{- $forClients := or (not .forNodes) (eq .name $m.clients.name) }}
+  {{- if and .exposed $forClients (not .authenticates) }}{{ $open = true }}{{ end }}
+{{- end }}
+{{- $stated := dig "enabled" "auto" ($m.values.networkPolicy | default dict) | toString }}
+{{- $mayAdd := or (not $m.upgrades) (dig "data" "network-policy" "" $m.installed) }}
+{{- $_ := set $m "isolated" (or (eq $stated "true") (and (eq $stated "auto") $open $mayAdd)) }}
+{{- end }}

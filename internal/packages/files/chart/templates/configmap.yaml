@@ -23,6 +23,10 @@ data:
   # The next upgrade may enable the operator.
   operator: {{ ternary "enabled" "adopt" $m.operator.enabled }}
   {{- end }}
+  {{- if $m.isolated }}
+  # The next upgrade keeps the NetworkPolicy.
+  network-policy: "true"
+  {{- end }}
   # For odradek commands in a pod.
   client.properties: |
     bootstrap.servers={{ $m.domain }}:{{ $clients.port }}

@@ -3,10 +3,12 @@
 {{- $monitor := $m.values.metrics.serviceMonitor }}
 {{- if $monitor.enabled }}
 {{- $own := $monitor.endpoint | default dict }}
-{{- $details := or (not $m.admin.restricted) $own.basicAuth $own.authorization $own.bearerTokenSecret $own.oauth2 }}
-{{- $endpoint := dict "port" "admin" "scheme" $m.admin.scheme "interval" $monitor.interval
+{{- $credentials := or $own.basicAuth $own.authorization $own.bearerTokenSecret $own.oauth2 }}
+{{- $details := or (not $m.admin.restricted) $credentials }}
+{{- $scheme := ternary $m.admin.scheme "https" (empty (and $credentials $m.admin.credentialsNeedTLS)) }}
+{{- $endpoint := dict "port" "admin" "scheme" $scheme "interval" $monitor.interval
   "path" (ternary "/metrics" "/metrics/detail" (empty $details)) }}
-{{- if and (eq $m.admin.scheme "https") (not $own.tlsConfig) }}
+{{- if and (eq $scheme "https") (not $own.tlsConfig) }}
   {{- if or (not $m.values.tls.secret) (get $m.user "admin.ssl.keystore.location") }}
     {{- fail "set metrics.serviceMonitor.endpoint.tlsConfig, so that Prometheus trusts the admin listener" }}
   {{- end }}
