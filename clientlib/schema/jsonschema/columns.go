@@ -2,6 +2,7 @@ package jsonschema
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"math/bits"
 	"net/url"
@@ -32,9 +33,10 @@ type column struct {
 	form      columnForm
 	types     typeSet
 	target    columns.Type
-	parts     []*column      // the properties, the branches or the element
-	positions map[string]int // of the properties
-	branch    *node          // the entry of oneOf or anyOf that this column stands for
+	parts     []*column       // the properties, the branches or the element
+	positions map[string]int  // of the properties
+	branch    *node           // the entry of oneOf or anyOf that this column stands for
+	decimal   *columns.Digits // set for a decimal of Kafka Connect
 }
 
 // Converter implements [values.Convertible].
@@ -231,15 +233,19 @@ func (p *columnPlanner) planSingle(all []*node, t typeSet, level int) *column {
 	c := &column{form: formSingle, types: t}
 	var elements, members []*node
 	var format, title string
+	var decimal *columns.Digits
 	for _, n := range all {
 		elements, members = append(elements, elementOf(n)), append(members, mapValuesOf(n)...)
 		format, title = cmp.Or(format, p.compiled.formats[n]), cmp.Or(title, n.Title)
+		decimal = cmp.Or(decimal, p.compiled.decimals[n])
 	}
 	switch {
 	case t == typeBoolean:
 		c.target.Kind = columns.Boolean
 	case t == typeInteger:
 		c.target.Kind = columns.Long
+	case t == typeNumber && decimal != nil:
+		c.target, c.decimal = columns.NumberText(decimal.Precision, decimal.Scale), decimal
 	case t == typeNumber:
 		c.target.Kind = columns.Double
 	case t == typeString:
@@ -258,6 +264,21 @@ func (p *columnPlanner) planSingle(all []*node, t typeSet, level int) *column {
 	}
 	c.target = c.target.Named(title) // where Kafka Connect's converter stores the name of a type
 	return c
+}
+
+// connectDecimal is the title of Kafka Connect's decimals. Its converter declares them as numbers, but by default
+// writes the unscaled value as a base64 string.
+const connectDecimal = "org.apache.kafka.connect.data.Decimal"
+
+// connectDigits returns nil if the schema of a decimal lacks its scale.
+func connectDigits(keywords map[string]any) *columns.Digits {
+	parameters, _ := keywords["connect.parameters"].(map[string]any)
+	scale, err := strconv.ParseInt(fmt.Sprint(parameters["scale"]), 10, 32)
+	if err != nil {
+		return nil
+	}
+	precision, _ := strconv.Atoi(fmt.Sprint(parameters["connect.decimal.precision"]))
+	return &columns.Digits{Precision: cmp.Or(precision, columns.VariablePrecision), Scale: int(scale)}
 }
 
 func (p *columnPlanner) planProperties(c *column, all []*node, level int) {

@@ -11,6 +11,7 @@ import (
 	"odradek/clientlib/schema"
 	"odradek/clientlib/schema/internal/jsontree"
 	"odradek/clientlib/schema/internal/walk"
+	"odradek/internal/base/iceberg/columns"
 )
 
 // node is a compiled schema or subschema. The nil node accepts every value.
@@ -36,6 +37,8 @@ type compiled struct {
 	undecided map[*node]error
 	// formats holds the format keywords, which the nodes lack so that they are not validated.
 	formats map[*node]string
+	// decimals holds the digits of the numbers that Kafka Connect's converter has declared as decimals.
+	decimals map[*node]*columns.Digits
 }
 
 func compile(tree *jsontree.Value, source schema.Source) (_ *compiled, err error) {
@@ -65,11 +68,14 @@ func compile(tree *jsontree.Value, source schema.Source) (_ *compiled, err error
 		}
 	}
 	nodes := reachable(roots)
-	c.formats = map[*node]string{}
+	c.formats, c.decimals = map[*node]string{}, map[*node]*columns.Digits{}
 	for _, n := range nodes {
 		c.findUnusable(n, l.sources[n.Location])
 		if format, ok := l.sources[n.Location].keywords["format"].(string); ok {
 			c.formats[n] = format
+		}
+		if n.Title == connectDecimal {
+			c.decimals[n] = connectDigits(l.sources[n.Location].keywords)
 		}
 	}
 	c.prepare(nodes)

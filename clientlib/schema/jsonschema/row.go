@@ -2,6 +2,7 @@ package jsonschema
 
 import (
 	"cmp"
+	"encoding/base64"
 	"fmt"
 	"math/big"
 	"slices"
@@ -47,6 +48,9 @@ func (d *rowDecoder) allocate(count int) []values.Value {
 }
 
 func (c *column) accepts(v *jsontree.Value) bool {
+	if c.decimal != nil && v.Kind == jsontree.String {
+		return true
+	}
 	if v.Kind == jsontree.Number && c.types&typeNumber == typeInteger && strings.ContainsAny(v.Text, ".eE") {
 		number := exactNumber(v)
 		return number != nil && number.IsInt()
@@ -81,8 +85,10 @@ func (d *rowDecoder) read(c *column, v *jsontree.Value) values.Value {
 		return values.Bool(v.Text == "true")
 	case c.target.Kind == columns.Long:
 		return d.readInteger(v)
+	case c.decimal != nil:
+		return d.readDecimal(c, v)
 	case c.target.Kind == columns.Double:
-		return d.readNumber(v)
+		return d.arena.ParseDouble(v.Text)
 	case c.target.Kind == columns.String:
 		return d.arena.String(v.Text)
 	default:
@@ -162,21 +168,14 @@ func (d *rowDecoder) readInteger(v *jsontree.Value) values.Value {
 	return d.arena.Lose()
 }
 
-// readNumber reports a loss unless the double, printed with as many digits as the literal, has the same digits.
-func (d *rowDecoder) readNumber(v *jsontree.Value) values.Value {
-	number, err := strconv.ParseFloat(v.Text, 64)
+// readDecimal returns the text of the number, as columns.NumberText specifies.
+func (d *rowDecoder) readDecimal(c *column, v *jsontree.Value) values.Value {
+	if v.Kind == jsontree.Number {
+		return d.arena.String(v.Text)
+	}
+	unscaled, err := base64.StdEncoding.DecodeString(v.Text)
 	if err != nil {
 		return d.arena.Lose()
 	}
-	if len(v.Text) > 15 || strings.ContainsAny(v.Text, "eE") {
-		digits := significantDigits(v.Text)
-		printed := strconv.FormatFloat(number, 'e', min(len(digits), 40)-1, 64)
-		d.arena.Lossy = d.arena.Lossy || significantDigits(printed) != digits
-	}
-	return values.Float(number)
-}
-
-func significantDigits(literal string) string {
-	mantissa, _, _ := strings.Cut(strings.ToLower(literal), "e")
-	return strings.Trim(strings.Replace(mantissa, ".", "", 1), "-0")
+	return d.arena.DecimalText(unscaled, c.decimal.Scale)
 }

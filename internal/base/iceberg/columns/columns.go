@@ -49,6 +49,7 @@ type Type struct {
 	Fields []Field
 
 	logical Logical // of a record's field
+	digits  Digits  // of a DecimalText
 	unknown string  // the JSON of an Unknown type
 	other   attributes
 }

@@ -21,6 +21,7 @@ type Binding struct {
 	ID       int
 	Fields   []Binding // in the order of the record's type
 	Logical  Logical   // the conversion that the field's values need for this column
+	Digits   Digits    // for a DecimalText
 	Converts bool      // the field or a part of it needs a conversion
 }
 
@@ -161,7 +162,9 @@ func (e *Evolution) newColumn(f Field) Field {
 func (e *Evolution) bindColumn(columns []Field, position int, t Type) Binding {
 	b, column := Binding{Position: position, ID: columns[position].ID}, &columns[position].Type
 	if t.meaning() != Plain && !fits(*column, t) {
-		b.Logical, t = t.meaning(), t.portable()
+		b.Logical, b.Digits, t = t.meaning(), t.digits, t.portable()
+	} else if t.logical == DecimalText || t.logical == DoubleText {
+		b.Logical = DoubleText
 	}
 	switch {
 	case t.Kind == Struct:

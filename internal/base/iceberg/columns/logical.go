@@ -16,6 +16,8 @@ const (
 	NanosOfDay              // long to string
 	ZonedTimestamp          // string to timestamptz
 	VariableDecimal         // a struct of the scale and the unscaled value to decimal
+	DecimalText             // double to decimal; the decoder returns the number as text, to keep all digits
+	DoubleText              // like DecimalText, for a column of the field's own type
 )
 
 // The type of a [VariableDecimal]. Spark uses the same one for an unconstrained NUMERIC.
@@ -55,6 +57,18 @@ func (t Type) Named(name string) Type {
 	return t
 }
 
+// NumberText returns the type of a double that is declared as a decimal, and that its decoder returns as text. A new
+// column is a decimal if Iceberg supports the precision and the scale.
+func NumberText(precision, scale int) Type {
+	if _, supported := DecimalOf(precision, scale); !supported {
+		return Type{Kind: Double, logical: DoubleText}
+	}
+	return Type{Kind: Double, logical: DecimalText, digits: Digits{precision, scale}}
+}
+
+// Digits are the precision and the scale of a [DecimalText].
+type Digits struct{ Precision, Scale int }
+
 func (t Type) meaning() Logical {
 	if t.Kind == Time {
 		return MicrosOfDay
@@ -76,6 +90,8 @@ func (t Type) portable() Type {
 		return Of(TimestampTZ)
 	case VariableDecimal:
 		return Type{Kind: Decimal, Precision: VariablePrecision, Scale: VariableScale}
+	case DecimalText:
+		return Type{Kind: Decimal, Precision: t.digits.Precision, Scale: t.digits.Scale}
 	}
 	switch t.Kind {
 	case List:

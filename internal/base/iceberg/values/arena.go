@@ -22,7 +22,7 @@ type Arena struct {
 	Lossy bool
 	// Lost is set if a value could not be converted at all, and is null instead.
 	Lost bool
-	// Respelled is set if a time was not in the format of RFC 3339.
+	// Respelled is set if a time was infinite, or not in the format of RFC 3339. Earlier releases stored null for it.
 	Respelled bool
 
 	items []Value

@@ -21,7 +21,7 @@ func (c *converter) convertItems(items []values.Value, bindings []columns.Bindin
 		switch b := &bindings[i%len(bindings)]; {
 		case !b.Converts || !items[i].Valid:
 		case b.Logical != columns.Plain:
-			items[i] = c.arena.Convert(b.Logical, items[i])
+			items[i] = c.arena.Convert(b, items[i])
 		default:
 			c.convertItems(items[i].Items, b.Fields)
 		}

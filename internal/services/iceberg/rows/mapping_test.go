@@ -100,7 +100,7 @@ func TestUnconvertibleValuesAreReported(t *testing.T) {
 		{avro, `{"type":"int","logicalType":"time-millis"}`, long(86400000), "f0"},
 		{avro, `{"type":"bytes","logicalType":"decimal","precision":2}`, "\x02\x9c", "f0"},
 		{avro, `{"type":"bytes","logicalType":"decimal","precision":38}`, "\x22\x01" + string(make([]byte, 16)), "f0"},
-		{avro, `{"type":"string","connect.name":"io.debezium.time.ZonedTimestamp"}`, "\x10infinity", "f0"},
+		{avro, `{"type":"string","connect.name":"io.debezium.time.ZonedTimestamp"}`, "\x10tomorrow", "f0"},
 		{avro, rowstest.VariableDecimal, long(-20) + "\x02\x01", "f0"},
 		{avro, rowstest.VariableDecimal, long(math.MaxInt32) + "\x02\x01", "f0"},
 		{proto, "google.protobuf.Any #", "\x0a\x04\x0a\x02/X", "f0"},

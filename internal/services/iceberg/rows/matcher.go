@@ -106,7 +106,8 @@ func (m *schemaMatcher) matchesKey(ctx context.Context, r *Record, got Row) (boo
 	if m.arrange(row.Items, d.fields, d.plan.fields, d.plan.bindings) != nil { // too large to compare
 		return true, nil
 	}
-	return got.key == m.summarizer.keyDigest(&row), nil
+	storedNull := d.respelled && got.raw != 0 // by an earlier release, which then kept the value's bytes
+	return storedNull || got.key == m.summarizer.keyDigest(&row), nil
 }
 
 // matchesValue compares the fields. hasRaw is set if the row also has the value's bytes.
@@ -127,10 +128,12 @@ func (m *schemaMatcher) matchesValue(ctx context.Context, r *Record, got Row, ha
 		return sameID, nil
 	case d.problem != nil, !sameID: // a bad row stays a match if a user has filled in its columns
 		return !got.decoded, nil
-	case d.respelled && hasRaw: // release 0.6.0 stored such a time as null
+	}
+	bound := m.bind(&d)
+	if d.respelled && hasRaw { // an earlier release stored such a time as null
 		return true, nil
 	}
-	return m.bind(&d) && (hasRaw || !d.lossy) && m.matchesFields(&d, got), nil
+	return bound && (hasRaw || !d.lossy) && m.matchesFields(&d, got), nil
 }
 
 // bind converts the fields for their columns. It returns false if the writer cannot have used this schema of the table.
