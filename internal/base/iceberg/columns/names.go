@@ -2,6 +2,7 @@ package columns
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -27,6 +28,25 @@ func (f *Field) Source() string {
 		}
 	}
 	return f.Name
+}
+
+// Lowercased returns the schema with lowercase names for the columns whose comments identify their fields. It also
+// reports whether a name has changed.
+func (s Schema) Lowercased() (Schema, bool) {
+	s.Fields = clone(s.Fields)
+	return s, lowercase(s.Fields)
+}
+
+func lowercase(fields []Field) (changed bool) {
+	for i := range fields {
+		f, lower := &fields[i], strings.ToLower(fields[i].Name)
+		hasName := func(other Field) bool { return other.Name == lower }
+		if lower != f.Name && strings.HasPrefix(f.Doc, sourcePrefix) && !slices.ContainsFunc(fields, hasName) {
+			f.Name, changed = lower, true
+		}
+		changed = lowercase(f.Type.Fields) || changed
+	}
+	return changed
 }
 
 // nameSet is a set of names that ignores case.

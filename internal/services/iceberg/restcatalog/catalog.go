@@ -4,12 +4,14 @@ package restcatalog
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"odradek/internal/base/aws/awskeys"
@@ -32,6 +34,8 @@ type Catalog struct {
 	lock    chan struct{} // guards session; unlike with a mutex, a wait ends with its context
 	session session
 	grants  sync.Map // from the UUID of a table to its latest *grant
+
+	lowercases atomic.Bool // follows the session, which the call that loads a table has configured
 }
 
 // New reads no file and makes no request. While the file is invalid, each call fails.
@@ -79,7 +83,11 @@ func (c *Catalog) Create(ctx context.Context, name table.Name, d table.Definitio
 	maps.Copy(properties, d.Properties)
 	request := object{"name": name.Table, "location": d.Location, "schema": &d.Schema, "stage-create": false,
 		"properties": properties, "partition-spec": d.Spec}
-	m, err := c.createTable(ctx, name, request)
+	m, err := c.createTable(ctx, name, maps.Clone(request))
+	if len(d.Spec.Fields) > 0 && rejectsPartitioning(err) {
+		request["partition-spec"] = table.Spec{}
+		m, err = c.createTable(ctx, name, request)
+	}
 	if statusOf(err) == http.StatusNotFound && namespaceErr != nil {
 		return nil, namespaceErr
 	}
@@ -102,6 +110,17 @@ func (c *Catalog) createTable(ctx context.Context, name table.Name, request obje
 	return m, err
 }
 
+// rejectsPartitioning reports whether a catalog has rejected the partition spec of a new table. Some catalogs that lay
+// out tables themselves accept no time transform.
+func rejectsPartitioning(err error) bool {
+	response, ok := errors.AsType[*statusError](err)
+	if !ok || !isRejection(response.status) {
+		return false
+	}
+	message := strings.ToLower(err.Error())
+	return strings.Contains(message, "partition") || strings.Contains(message, "transform")
+}
+
 func isRejection(status int) bool {
 	return status == http.StatusBadRequest || status == http.StatusForbidden || status == http.StatusUnprocessableEntity
 }
@@ -109,6 +128,9 @@ func isRejection(status int) bool {
 // Commit implements table.Catalog.
 func (c *Catalog) Commit(ctx context.Context, name table.Name, base *table.Metadata,
 	change table.Change) (*table.Metadata, error) {
+	if c.lowercases.Load() {
+		change = withLowercaseColumns(base, change)
+	}
 	var response tableResponse
 	op := operation{method: http.MethodPost, path: tablePath(name), result: &response, table: c.grantOf(base.UUID).own,
 		body: object{"identifier": object{"namespace": strings.Split(name.Namespace, "."), "name": name.Table},

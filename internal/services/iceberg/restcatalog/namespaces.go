@@ -25,11 +25,8 @@ type listing struct {
 func (c *Catalog) list(ctx context.Context, path, query string) (all listing, err error) {
 	for range maxPages {
 		var page listing
-		target := path + "?" + query
-		if all.Next != "" {
-			target = path + "?pageToken=" + escapeQuery(all.Next) + "&" + query
-		}
-		op := operation{method: http.MethodGet, path: strings.TrimRight(target, "?&"), result: &page}
+		target := path + "?pageToken=" + escapeQuery(all.Next) + "&" + query // an empty token asks for pages
+		op := operation{method: http.MethodGet, path: strings.TrimSuffix(target, "&"), result: &page}
 		if _, err := c.call(ctx, op); err != nil {
 			return listing{}, err
 		}

@@ -82,11 +82,11 @@ func TestKnownSchemaIsSelectedInsteadOfAdded(t *testing.T) {
 func TestListings(t *testing.T) {
 	c, _ := start(t, "", func(r *http.Request, _ string) (int, string) {
 		response, found := map[string]string{"/v1/config": `{}`,
-			"/v1/namespaces":                          `{"namespaces":[["a"]],"next-page-token":"p 2"}`,
+			"/v1/namespaces?pageToken=":               `{"namespaces":[["a"]],"next-page-token":"p 2"}`,
 			"/v1/namespaces?pageToken=p%202":          `{"namespaces":[["c"]],"next-page-token":null}`,
-			"/v1/namespaces?parent=a":                 `{"namespaces":[["a","b"]]}`,
-			"/v1/namespaces?parent=a%1Fb":             `{"namespaces":[["a"]]}`,
-			"/v1/namespaces/a%1Fb/tables":             `{"identifiers":[{"name":"x"}],"next-page-token":"2"}`,
+			"/v1/namespaces?pageToken=&parent=a":      `{"namespaces":[["a","b"]]}`,
+			"/v1/namespaces?pageToken=&parent=a%1Fb":  `{"namespaces":[["a"]]}`,
+			"/v1/namespaces/a%1Fb/tables?pageToken=":  `{"identifiers":[{"name":"x"}],"next-page-token":"2"}`,
 			"/v1/namespaces/a%1Fb/tables?pageToken=2": `{"identifiers":[{"name":"y"}]}`}[r.RequestURI]
 		if !found {
 			return http.StatusNotFound, ""

@@ -9,6 +9,19 @@ import (
 	"odradek/internal/services/iceberg/table"
 )
 
+// withLowercaseColumns also renames the existing columns in a commit of rows. Athena cannot query a table in S3 Tables
+// if one of its columns has a capital letter.
+func withLowercaseColumns(base *table.Metadata, change table.Change) table.Change {
+	if change.Schema != nil {
+		schema, _ := change.Schema.Lowercased()
+		change.Schema = &schema
+	} else if schema, changed := base.Schema.Lowercased(); changed && change.Snapshot != nil {
+		schema.ID = base.NextSchemaID
+		change.Schema, change.LastColumnID = &schema, base.LastColumnID
+	}
+	return change
+}
+
 // updatesWithKnownSchema selects a schema that the table already has, instead of adding it again. Iceberg's Java
 // library ignores such an addition, and then fails with "Cannot set last added schema".
 func updatesWithKnownSchema(base *table.Metadata, change table.Change) []any {

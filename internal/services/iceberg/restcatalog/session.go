@@ -66,6 +66,7 @@ func (c *Catalog) configure(s *session, values config) error {
 		}
 	}
 	s.settings, s.keys = parsed, keys
+	c.lowercases.Store(parsed.isS3Tables())
 	return nil
 }
 

@@ -90,6 +90,11 @@ type settings struct {
 	signingName, signingRegion string
 }
 
+// isS3Tables reports whether the catalog is Amazon S3 Tables, at its own endpoint or at that of Glue.
+func (s *settings) isS3Tables() bool {
+	return s.signingName == "s3tables" || strings.Contains(s.config["warehouse"], "s3tablescatalog/")
+}
+
 // parseSettings puts no value into an error. region is the default for SigV4.
 func parseSettings(c config, region string) (settings, error) {
 	s := settings{config: c, uri: strings.TrimRight(c["uri"], "/"),
