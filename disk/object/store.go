@@ -42,7 +42,7 @@ type Store interface {
 	// Get appends length bytes from offset on to dst, or fewer if the object ends before. A length of -1 means up to
 	// the end.
 	Get(ctx context.Context, key string, offset, length int64, dst []byte) ([]byte, error)
-	// List returns, in ascending order, up to 1,000 objects whose keys begin with prefix and sort after the given key.
+	// List returns, in ascending order, a page of objects whose keys begin with prefix and sort after the given key.
 	// more is set if others follow. With folders set, it returns the next level only: a key that ends with a slash
 	// stands for all objects below it. The result may be stale.
 	List(ctx context.Context, prefix, after string, dirs bool) (page []Info, more bool, err error)

@@ -13,6 +13,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"sync/atomic"
 	"time"
 )
 
@@ -31,6 +32,8 @@ type Store struct {
 	transport   http.RoundTripper // unlike an http.Client, it follows no redirect and puts no URL into errors
 	credentials credentialSource
 	bookmarks   bookmarks
+
+	hierarchical atomic.Bool // a listing has shown that the account has a hierarchical namespace
 }
 
 // New checks the options and the form of the credentials. It makes no request.
@@ -124,9 +127,10 @@ func (s *Store) Delete(ctx context.Context, key string) error {
 	return s.do(ctx, "DELETE", key, func(c *call) error {
 		r := c.newRequest(http.MethodDelete, key, nil)
 		r.Header.Set("X-Ms-Delete-Snapshots", "include") // otherwise a snapshot prevents the deletion
-		if _, err := c.exchange(r, http.StatusAccepted); !hasCode(err, blobNotFound) {
+		if _, err := c.exchange(r, http.StatusAccepted); err != nil && !hasCode(err, blobNotFound) {
 			return err
 		}
+		c.removeDirectory(key)
 		return nil
 	})
 }

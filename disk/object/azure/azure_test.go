@@ -146,13 +146,6 @@ func TestListing(t *testing.T) {
 	if err != nil || !slices.Equal(got, keys) || requests != 10 {
 		t.Errorf("listed %v in %d requests, %v", got, requests, err)
 	}
-
-	s = mock(t, func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, "<EnumerationResults><Blobs><Blob><Name>a</Name><Properties><ResourceType>file</ResourceType>"+
-			"</Properties></Blob></Blobs></EnumerationResults>")
-	})
-	_, _, err = s.List(t.Context(), "", "", false)
-	wantError(t, err, "hierarchical namespace")
 }
 
 func TestCopyReportsFailedCheckOfSource(t *testing.T) {

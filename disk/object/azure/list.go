@@ -22,43 +22,53 @@ const (
 
 // listing is the response to List Blobs.
 type listing struct {
-	XMLName xml.Name `xml:"EnumerationResults"`
-	Blobs   []struct {
-		Name         string
-		Size         int64  `xml:"Properties>Content-Length"`
-		ResourceType string `xml:"Properties>ResourceType"` // set only with a hierarchical namespace
-	} `xml:"Blobs>Blob"`
-	Prefixes   []string `xml:"Blobs>BlobPrefix>Name"`
+	XMLName    xml.Name `xml:"EnumerationResults"`
+	Blobs      []entry  `xml:"Blobs>Blob"`
+	Prefixes   []entry  `xml:"Blobs>BlobPrefix"`
 	NextMarker string
+}
+
+type entry struct {
+	Name         string
+	Size         int64  `xml:"Properties>Content-Length"`
+	ResourceType string `xml:"Properties>ResourceType"` // set only with a hierarchical namespace
 }
 
 // List implements object.Store. The service continues a listing only from an opaque marker, so List starts at a
 // bookmark or at the beginning of the prefix, and skips the keys up to after.
 func (s *Store) List(ctx context.Context, prefix, after string, dirs bool) (page []object.Info, more bool, err error) {
 	err = s.do(ctx, "LIST", prefix, func(c *call) error {
-		position := s.bookmarks.take(prefix, after, dirs)
-		for marker := position.marker; ; {
-			all, next, err := c.listPage(prefix, marker, dirs)
-			if e, ok := errors.AsType[*serviceError](err); ok && e.status == http.StatusBadRequest {
-				return err // the marker may be invalid, so the next attempt starts at the beginning
-			}
-			if len(all) > 0 {
-				position = bookmark{prefix, dirs, all[0].Key, marker}
-			}
-			if i := slices.IndexFunc(all, func(o object.Info) bool { return o.Key > after }); i >= 0 {
-				page, more = all[i:], next != ""
-			}
-			if len(page) > 0 || next == "" || err != nil {
-				s.bookmarks.add(position)
-				return err
-			}
-			if next == marker {
-				return errors.New("the service repeats a page of the listing")
-			}
-			marker = next
+		if !s.hierarchical.Load() {
+			page, more, err = c.listFlat(prefix, after, dirs)
 		}
+		if err == nil && s.hierarchical.Load() { // listFlat may have just found that out
+			page, err = c.listHierarchy(prefix, after, dirs)
+			more = false
+		}
+		return err
 	})
 	return page, more, err
+}
+
+func (c *call) listFlat(prefix, after string, dirs bool) (page []object.Info, more bool, err error) {
+	position := c.store.bookmarks.take(prefix, after, dirs)
+	for marker := position.marker; ; {
+		all, next, err := c.listPage(prefix, marker, dirs)
+		if e, ok := errors.AsType[*serviceError](err); ok && e.status == http.StatusBadRequest {
+			return nil, false, err // the marker may be invalid, so the next attempt starts at the beginning
+		}
+		if len(all) > 0 {
+			position = bookmark{prefix, dirs, all[0].Key, marker}
+		}
+		if i := slices.IndexFunc(all, func(o object.Info) bool { return o.Key > after }); i >= 0 {
+			page, more = all[i:], next != ""
+		}
+		if len(page) > 0 || next == "" || err != nil {
+			c.store.bookmarks.add(position)
+			return page, more, err
+		}
+		marker = next
+	}
 }
 
 // listPage returns one page in ascending order, and the marker of the next page. A page can be empty before the end.
@@ -88,17 +98,20 @@ func (c *call) listPage(prefix, marker string, dirs bool) (page []object.Info, n
 	if xml.Unmarshal(text, &l) != nil {
 		return nil, "", errNotAzure
 	}
+	if l.NextMarker != "" && l.NextMarker == marker {
+		return nil, "", errors.New("the service repeats a page of the listing")
+	}
+	if slices.ContainsFunc(slices.Concat(l.Blobs, l.Prefixes), func(e entry) bool { return e.ResourceType != "" }) {
+		c.store.hierarchical.Store(true)
+	}
 	for _, blob := range l.Blobs {
-		if blob.ResourceType != "" {
-			return nil, "", errors.New("the account has a hierarchical namespace (Data Lake Storage), which lists " +
-				"blobs in another order: use an account without it")
-		}
-		if !strings.HasSuffix(blob.Name, "/") { // some tools store an empty blob for each directory
+		// Some tools store an empty blob for each directory.
+		if blob.ResourceType != "directory" && !strings.HasSuffix(blob.Name, "/") {
 			page = append(page, object.Info{Key: blob.Name, Size: blob.Size})
 		}
 	}
 	for _, dir := range l.Prefixes {
-		page = append(page, object.Info{Key: dir})
+		page = append(page, object.Info{Key: dir.Name})
 	}
 	slices.SortFunc(page, func(a, b object.Info) int { return strings.Compare(a.Key, b.Key) })
 	return page, l.NextMarker, nil
