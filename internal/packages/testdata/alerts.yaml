@@ -11,6 +11,11 @@ healthy:
   kafka_controller_kafkacontroller_activecontrollercount: 1x29 0x90
   kafka_controller_kafkacontroller_activecontrollercount{instance="b"}: 0x30 1x89
   kafka_controller_kafkacontroller_activecontrollercount{job="odradek-west"}: 1x120
+  kafka_controller_kafkacontroller_activecontrollercount{job="odradek-brokers"}: 0x120
+  kafka_server_raftmetrics_current_leader: 1x120
+  kafka_server_raftmetrics_current_leader{job="odradek-brokers"}: 1x120
+  kafka_server_raftmetrics_current_state{current_state="follower"}: 1x120
+  kafka_server_raftmetrics_current_state{job="odradek-brokers",current_state="observer"}: 1x120
   kafka_controller_kafkacontroller_offlinepartitionscount: 0x120
   kafka_controller_kafkacontroller_offlinepartitionscount{job="kafka"}: 1x120
   odradek_troubles{urgency="now"}: 0x120
@@ -81,6 +86,8 @@ faults:
     series: {kafka_controller_kafkacontroller_fencedbrokercount: 0 1x14}
   - fires: [OdradekNoActiveController]
     series: {kafka_controller_kafkacontroller_activecontrollercount: 1 0x14}
+  - fires: [OdradekNoActiveController]
+    series: {'kafka_server_raftmetrics_current_leader{job="odradek-brokers"}': 1 -1x14}
   - fires: [OdradekNodeCritical]
     series: {'odradek_troubles{urgency="now"}': 0 1x14}
   - fires: [OdradekNodeWarning]
@@ -107,11 +114,13 @@ faults:
   # These events precede the first scrape. Their alerts end after an hour.
   - fires:
       - OdradekCommittedRecordsTruncated
+      - OdradekCorruptionFound
       - OdradekMirrorSkippedRecords
       - OdradekSchemaIDConflict
       - OdradekUncleanLeaderElection
     series: &beforeFirstScrape
       odradek_committed_truncations_total: _ 1x70
+      odradek_damaged_ranges_total: _ 1x70
       odradek_mirror_skipped_offsets_total{mirror="east"}: _ 1x70
       odradek_schema_registry_id_conflicts_total: _ 1x70
       kafka_controller_controllerstats_uncleanleaderelections_total: _ 1x70
@@ -153,6 +162,8 @@ faults:
 
   - fires: [OdradekConnectionsRejected]
     series: {'odradek_connections_dropped_total{reason="limit"}': 0x10 4x4}
+  - fires: [OdradekConnectionsRejected]
+    series: {'odradek_connections_dropped_total{reason="limit"}': _x10 4x5}
   - fires: [OdradekConnectionsWaiting]
     series: {'odradek_connections_waiting{reason="memory"}': 0 5x14}
   - fires: [OdradekCertificateExpiring]

@@ -28,8 +28,14 @@ groups:
         annotations:
           summary: A broker of cluster {{ $labels.job }} is offline (fenced).
           runbook: docs/operations/recovery.md#broker-down
+      # A job that has only brokers cannot count the controllers, so it is enough that a broker follows a leader.
       - alert: OdradekNoActiveController
-        expr: sum by (namespace, job) (kafka_controller_kafkacontroller_activecontrollercount{job=~"odradek.*"}) != 1
+        expr: |-
+          sum by (namespace, job) (kafka_controller_kafkacontroller_activecontrollercount{job=~"odradek.*"}) != 1
+          unless on (namespace, job) (
+            kafka_server_raftmetrics_current_leader{job=~"odradek.*"} >= 0
+            unless on (namespace, job)
+              kafka_server_raftmetrics_current_state{job=~"odradek.*", current_state!="observer"})
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -193,7 +199,10 @@ groups:
           summary: A write to {{ $labels.directory }} on broker {{ $labels.instance }} has waited for over 5 seconds.
           runbook: docs/operations/demotion.md#if-no-broker-is-demoted
       - alert: OdradekCorruptionFound
-        expr: increase(odradek_damaged_ranges_total{job=~"odradek.*"}[1h]) > 0
+        expr: |-
+          increase(odradek_damaged_ranges_total{job=~"odradek.*"}[1h]) > 0
+          or odradek_damaged_ranges_total{job=~"odradek.*"} > 0 unless
+            last_over_time(odradek_damaged_ranges_total{job=~"odradek.*"}[1d] offset 1h)
         labels: {severity: warning}
         annotations:
           summary: Broker {{ $labels.instance }} has found corrupt records.
@@ -222,7 +231,10 @@ groups:
   - name: odradek-clients
     rules:
       - alert: OdradekConnectionsRejected
-        expr: increase(odradek_connections_dropped_total{job=~"odradek.*", reason="limit"}[10m]) > 0
+        expr: |-
+          increase(odradek_connections_dropped_total{job=~"odradek.*", reason="limit"}[10m]) > 0
+          or odradek_connections_dropped_total{job=~"odradek.*", reason="limit"} > 0 unless
+            last_over_time(odradek_connections_dropped_total{job=~"odradek.*", reason="limit"}[1d] offset 10m)
         labels: {severity: warning}
         annotations:
           summary: Node {{ $labels.instance }} rejects connections that exceed a limit.
