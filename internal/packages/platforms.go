@@ -28,8 +28,8 @@ var platforms = []platform{
 		"<name>linux</name><arch>amd64</arch>"},
 	{"linux", "arm64", "manylinux2014_aarch64.musllinux_1_1_aarch64", "linux-arm64",
 		"<name>linux</name><arch>aarch64</arch>"},
-	{"darwin", "amd64", "macosx_12_0_x86_64", "darwin-x64", "<family>mac</family><arch>x86_64</arch>"},
-	{"darwin", "arm64", "macosx_12_0_arm64", "darwin-arm64", "<family>mac</family><arch>aarch64</arch>"},
+	{"darwin", "amd64", "macosx_13_0_x86_64", "darwin-x64", "<family>mac</family><arch>x86_64</arch>"},
+	{"darwin", "arm64", "macosx_13_0_arm64", "darwin-arm64", "<family>mac</family><arch>aarch64</arch>"},
 	{"windows", "amd64", "win_amd64", "win32-x64", "<family>windows</family><arch>amd64</arch>"},
 }
 
