@@ -156,12 +156,12 @@
 # A cluster without authentication stays inside its namespace, but an upgrade takes no access away.
 - {short: true, values: "external: {enabled: true}", error: external.allowUnauthenticated}
 - {values: "external: {enabled: true}", flags: [--is-upgrade], has: [shop-external], lacks: ["kind: NetworkPolicy"]}
-- {short: true, has: ["kind: NetworkPolicy", 'values: ["prod"]', 'ports: [{"port":9644}]', network-policy]}
+- {short: true, has: ["kind: NetworkPolicy", 'metadata.name: "prod"', 'ports: [{"port":9644}]', network-policy]}
 - values: |
     networkPolicy: {namespaces: [apps]}
     external: {enabled: true, allowUnauthenticated: true}
     config: {console.mode: read}
-  has: ['values: ["prod","apps"]', 'ports: [{"port":9095}]']
+  has: ['metadata.name: "prod"', 'metadata.name: "apps"', 'ports: [{"port":9095}]']
 - {values: "networkPolicy: {enabled: false}", lacks: ["kind: NetworkPolicy"]}
 - {values: "networkPolicy: {enabled: true}", flags: [--is-upgrade], has: ["kind: NetworkPolicy"]}
 - {values: "networkPolicy: null", flags: [--is-upgrade], lacks: ["kind: NetworkPolicy"]} # as with --reuse-values
