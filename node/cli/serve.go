@@ -214,8 +214,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	if err != nil {
 		return f.suggestDiagnosis(err, cfg)
 	}
-	makeFilesPrivate(cfg, &options, log)
-	maintainReserves(node, &options)
+	prepareDirectories(node, cfg, &options, log)
 	adm.Stats(func() any { return stats(node, options.FS) })
 	beside := new(embeddedServices)
 	defer beside.stop()
@@ -229,6 +228,12 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	go probeObjectStores(ctx, cfg, log)
 	go releaseStartupMemory()
 	return f.suggestDiagnosis(awaitShutdown(ctx, stop, node, adm, beside, log), cfg)
+}
+
+// prepareDirectories does the work on the directories that must wait until the node has accepted them.
+func prepareDirectories(node *runtime.Node, cfg *config.Node, o *runtime.Options, log *slog.Logger) {
+	makeFilesPrivate(cfg, o, log)
+	maintainReserves(node, o)
 }
 
 // awaitShutdown returns after a signal has stopped the node, or after a fatal error.
