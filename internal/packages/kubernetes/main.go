@@ -12,6 +12,7 @@ import (
 	apps "k8s.io/api/apps/v1"
 	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
 	policy "k8s.io/api/policy/v1"
 	rbac "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/yaml"
@@ -29,6 +30,7 @@ func newOf[T any]() any { return new(T) }
 var types = map[string]func() any{
 	"ClusterRole": newOf[rbac.ClusterRole], "ClusterRoleBinding": newOf[rbac.ClusterRoleBinding],
 	"ConfigMap": newOf[core.ConfigMap], "Job": newOf[batch.Job],
+	"NetworkPolicy":       newOf[networking.NetworkPolicy],
 	"PodDisruptionBudget": newOf[policy.PodDisruptionBudget],
 	"PrometheusRule":      newOf[monitoring.PrometheusRule],
 	"Role":                newOf[rbac.Role], "RoleBinding": newOf[rbac.RoleBinding],
