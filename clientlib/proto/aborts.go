@@ -9,22 +9,23 @@ import (
 	"odradek/core/record"
 )
 
-// aborts are the aborted transactions that a chunk may hold batches of. A broker gives them to those who read only what is committed.
-type aborts struct {
+// Aborts finds the batches of aborted transactions in one partition of a read_committed Fetch response.
+type Aborts struct {
 	coming []kmsg.FetchResponseTopicPartitionAbortedTransaction // by first offset
 	open   []record.ProducerID                                  // whose transaction has begun and will abort
 }
 
-func newAborts(list []kmsg.FetchResponseTopicPartitionAbortedTransaction) aborts {
+// NewAborts takes the partition's list of aborted transactions.
+func NewAborts(list []kmsg.FetchResponseTopicPartitionAbortedTransaction) Aborts {
 	list = slices.Clone(list)
 	slices.SortFunc(list, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int { // some brokers do not sort them
 		return cmp.Compare(a.FirstOffset, b.FirstOffset)
 	})
-	return aborts{coming: list}
+	return Aborts{coming: list}
 }
 
-// skips reports whether a batch, the next one of the chunk, is of an aborted transaction. The marker that ends the transaction ends the skipping.
-func (a *aborts) skips(b *record.Batch) bool {
+// Skips reports whether a batch belongs to an aborted transaction. Pass it every batch of the response, in order.
+func (a *Aborts) Skips(b *record.Batch) bool {
 	for len(a.coming) > 0 && record.Offset(a.coming[0].FirstOffset) <= b.NextOffset()-1 {
 		a.open = append(a.open, record.ProducerID(a.coming[0].ProducerID))
 		a.coming = a.coming[1:]

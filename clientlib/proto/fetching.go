@@ -316,14 +316,14 @@ func received(b *record.Batch, r *record.Record) Received {
 // is committed, without those of aborted transactions. Key and Value alias memory of the chunk's. Every CRC is checked: an error, which is an *Error, names the batch, and what
 // was before it is returned with it.
 func (ch *Chunk) Records(codec record.Codec, out []Received) ([]Received, error) {
-	aborts := newAborts(ch.aborted)
+	aborts := NewAborts(ch.aborted)
 	it := record.StoredBatches(ch.data)
 	for it.Next() {
 		b := it.Batch
 		if err := b.CheckCRC(); err != nil {
 			return out, ch.unreadable(&b, err)
 		}
-		if aborts.skips(&b) || b.Control() || b.NextOffset() <= ch.from {
+		if aborts.Skips(&b) || b.Control() || b.NextOffset() <= ch.from {
 			continue
 		}
 		records := b.Records(codec, nil)

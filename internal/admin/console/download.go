@@ -56,6 +56,7 @@ func (s *session) download(w http.ResponseWriter, r *http.Request, page *message
 		return badRequest("invalid URL parameter download=%s: expected jsonl or csv", extension)
 	}
 	scan.want, scan.stored = downloadMax, format.stored
+	page.Committed = true // a file cannot mark the records of aborted and open transactions
 	if format.stored && page.Filter == "" {
 		page.Decoder.disabled = true
 	}
@@ -67,7 +68,8 @@ func (s *session) download(w http.ResponseWriter, r *http.Request, page *message
 	}
 	name := "records-" + topic.Name
 	unfiltered := page.Filter != "" && page.Decoder.Failure != "" // an undecoded record may have matched
-	if page.Next != "" || page.Missing != nil || unfiltered || unresponsive(topic, parts, scan.to).Partitions != nil {
+	unread := page.Missing != nil || scan.blocked || unresponsive(topic, parts, scan.to).Partitions != nil
+	if page.Next != "" || unfiltered || unread {
 		name += "-partial"
 	}
 	w.Header().Set("Content-Type", format.contentType)

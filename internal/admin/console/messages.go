@@ -230,8 +230,8 @@ func (s *session) setSearchRange(
 	}
 	stable, _ := s.admin().Impatient(measureTimeout).Offsets(ctx, clientlib.OffsetLatest, true, parts...)
 	for _, o := range stable {
-		if end, known := scan.to[o.Partition]; known {
-			scan.to[o.Partition] = min(end, o.Offset)
+		if end, known := scan.to[o.Partition]; known && o.Offset < end {
+			scan.to[o.Partition], scan.blocked = o.Offset, true
 		}
 	}
 	return nil
@@ -338,7 +338,7 @@ func (s *session) run(ctx context.Context, page *messagesPage, scan *search, bac
 	for i := range scan.found {
 		page.Rows = append(page.Rows, messageRow{Consumed: &scan.found[i]})
 	}
-	if !page.Committed && scan.want <= shownMax { // a download has no column for the transaction state
+	if !page.Committed {
 		s.markTxnStates(ctx, page)
 	}
 	if !maps.Equal(next, end) {

@@ -46,6 +46,7 @@ type search struct {
 	latest    time.Time
 	found     []clientlib.Consumed
 	exhausted bool
+	blocked   bool // an open transaction has ended the range of a partition early
 }
 
 // reader reads offset ranges of partitions. It has its own client, because a client has only one consumer.

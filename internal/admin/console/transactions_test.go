@@ -49,6 +49,10 @@ func TestTransactions(t *testing.T) {
 	if page := p.get("/messages", "topic", "ledger", "committed", "1"); strings.Contains(page, "in doubt") {
 		t.Error("the read_committed view shows an uncommitted record")
 	}
+	file := p.download("records-ledger-partial.csv", "topic", "ledger", "download", "csv")
+	if strings.Contains(file, "in doubt") {
+		t.Error("the download has a record of an open transaction")
+	}
 	if err := txn.Commit(ctx); err != nil {
 		t.Fatal(err)
 	}
@@ -81,5 +85,9 @@ func TestTransactions(t *testing.T) {
 	if page := visibleText(p.get("/messages", "topic", "ledger")); strings.Contains(page,
 		"open: ledger-writer-7 in doubt") {
 		t.Errorf("a committed record is marked as open: %s", page)
+	}
+	file = p.download("records-ledger.csv", "topic", "ledger", "download", "csv")
+	if strings.Contains(file, "taken back") || !strings.Contains(file, "in doubt") {
+		t.Errorf("the download does not have exactly the committed record: %s", file)
 	}
 }

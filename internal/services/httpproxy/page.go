@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"odradek/clientlib/proto"
 	"odradek/clientlib/schema"
 	"odradek/core/record"
 )
@@ -39,7 +40,7 @@ type readRecord struct {
 }
 
 // addBatches adds fetched records until the page is full.
-func (p *page) addBatches(data []byte) error {
+func (p *page) addBatches(data []byte, aborts proto.Aborts) error {
 	if err := p.acquire(p.decoders); err != nil {
 		return err
 	}
@@ -50,7 +51,7 @@ func (p *page) addBatches(data []byte) error {
 		if err := b.CheckCRC(); err != nil {
 			return errorf(codeKafka, "The batch at offset %d is corrupt: %v.", b.BaseOffset, err)
 		}
-		if !b.Control() && b.Count > 0 {
+		if !aborts.Skips(b) && !b.Control() && b.Count > 0 {
 			if err := p.addBatch(b); err != nil || p.size >= p.maxBytes {
 				return err
 			}

@@ -59,6 +59,27 @@ func TestReadSkipsTransactionMarkers(t *testing.T) {
 	f.expect(from("t", "1&max_bytes=1&timeout=0"), "json", "", 200, `"value":20,"partition":0,"offset":2`)
 }
 
+func TestReadOmitsAbortedRecords(t *testing.T) {
+	f := start(t, "transaction.state.log.num.partitions=1")
+	f.create("t", 1)
+	producer, err := f.kafka.NewProducer(clientlib.ProducerConfig{TransactionalID: "x"})
+	must(t, err)
+	send := func(value string) *clientlib.Txn {
+		txn, err := producer.Begin(t.Context())
+		must(t, err)
+		must(t, txn.Produce(t.Context(), &clientlib.Message{Topic: "t", Value: []byte(value)}, nil))
+		must(t, producer.Flush(t.Context()))
+		return txn
+	}
+	open := send("10")
+	f.expect(from("t", "0&timeout=0"), "json", "", 200, "[]")
+	must(t, open.Abort(t.Context()))
+	must(t, send("20").Commit(t.Context()))
+	f.expect(from("t", "0&max_bytes=1&timeout=20000"), "json", "", 200, `"value":20,"partition":0,"offset":2`)
+	f.expect(from("t", "0&isolation_level=read_uncommitted"), "json", "", 200, `"value":10,`)
+	f.expect(from("t", "0&isolation_level=all"), "json", "", 400, "read_committed or read_uncommitted")
+}
+
 func TestSchemaFormats(t *testing.T) {
 	f := start(t)
 	for i, c := range [][2]string{

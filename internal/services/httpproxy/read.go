@@ -22,10 +22,14 @@ const (
 	fetchVersion                     = 12 // the last version of Fetch with topic names
 )
 
+// isolationLevels has the value in a Fetch request for each value of the query parameter isolation_level.
+var isolationLevels = map[string]int8{"read_uncommitted": 0, "read_committed": 1}
+
 // readRequest holds the parameters of a read.
 type readRequest struct {
 	format                       format
 	offset, waitMillis, maxBytes int64
+	isolation                    int8
 }
 
 func parseRead(query url.Values, accept string) (r readRequest, err error) {
@@ -43,6 +47,13 @@ func parseRead(query url.Values, accept string) (r readRequest, err error) {
 	r.offset = number("offset", -1, math.MaxInt64)
 	r.waitMillis = number("timeout", defaultWaitMillis, maxWaitMillis)
 	r.maxBytes = max(number("max_bytes", defaultReadBytes, maxReadBytes), 1)
+	level := cmp.Or(query.Get("isolation_level"), "read_committed")
+	isolation, known := isolationLevels[level]
+	if !known {
+		return r, errorf(http.StatusBadRequest, "The query parameter isolation_level must be read_committed or "+
+			"read_uncommitted, not %.20q.", level)
+	}
+	r.isolation = isolation
 	for mediaType := range strings.SplitSeq(accept, ",") {
 		if f, ok := formatOf(mediaType); ok && !strings.Contains(mediaType, v2ContentType) {
 			r.format = f
@@ -77,7 +88,7 @@ func (c *call) read() error {
 }
 
 // fill fetches until the page has a record or the wait time has expired. It may need several fetches, because a fetch
-// can return only transaction markers, and the caller has no way to learn the offset after them.
+// can return only transaction markers and aborted records, and the caller has no way to learn the offset after them.
 func (p *page) fill() error {
 	count, err := p.partitions(false)
 	if err = cmp.Or(err, p.checkPartition(&p.partition, count)); err != nil {
@@ -86,9 +97,9 @@ func (p *page) fill() error {
 	deadline := time.Now().Add(time.Duration(p.waitMillis) * time.Millisecond)
 	for {
 		from := p.offset
-		batches, err := p.fetch(max(time.Until(deadline), 0))
-		if err == nil && len(batches) > 0 {
-			err = p.addBatches(batches)
+		fetched, err := p.fetch(max(time.Until(deadline), 0))
+		if err == nil && len(fetched.RecordBatches) > 0 {
+			err = p.addBatches(fetched.RecordBatches, proto.NewAborts(fetched.AbortedTransactions))
 		}
 		if len(p.records) > 0 {
 			return nil // the next request starts at the record that failed, if any
@@ -99,17 +110,17 @@ func (p *page) fill() error {
 	}
 }
 
-func (p *page) fetch(wait time.Duration) ([]byte, error) {
+func (p *page) fetch(wait time.Duration) (*kmsg.FetchResponseTopicPartition, error) {
 	req, partition := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
 	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = p.partition, p.offset, int32(p.maxBytes)
-	req.MinBytes, req.MaxWaitMillis = 1, int32(wait.Milliseconds())
+	req.MinBytes, req.MaxWaitMillis, req.IsolationLevel = 1, int32(wait.Milliseconds()), p.isolation
 	req.Topics = []kmsg.FetchRequestTopic{{Topic: p.topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
-	result := func(r kmsg.Response) ([]byte, errcode.Code) {
+	result := func(r kmsg.Response) (*kmsg.FetchResponseTopicPartition, errcode.Code) {
 		resp := r.(*kmsg.FetchResponse)
 		if len(resp.Topics) == 0 || len(resp.Topics[0].Partitions) == 0 { // throttled by a quota
-			return nil, errcode.Code(resp.ErrorCode)
+			return &kmsg.FetchResponseTopicPartition{}, errcode.Code(resp.ErrorCode)
 		}
-		return resp.Topics[0].Partitions[0].RecordBatches, errcode.Code(resp.Topics[0].Partitions[0].ErrorCode)
+		return &resp.Topics[0].Partitions[0], errcode.Code(resp.Topics[0].Partitions[0].ErrorCode)
 	}
 	resp, err := p.session.client.Do(p.ctx, clientlib.Operation{Request: req, MaxVersion: fetchVersion,
 		Target:  proto.Leader(p.topic, p.partition),
@@ -117,9 +128,9 @@ func (p *page) fetch(wait time.Duration) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch batches, code := result(resp); code {
+	switch fetched, code := result(resp); code {
 	case errcode.None:
-		return batches, nil
+		return fetched, nil
 	case errcode.OffsetOutOfRange:
 		return nil, p.outOfRange()
 	default:
