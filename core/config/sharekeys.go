@@ -64,7 +64,7 @@ var shareGroupKeys = []Key{
 	{Name: ShareDeliveryDelay, Type: Int, Default: "0", Max: math.MaxInt32, Internal: true,
 		Doc: "Time in milliseconds after the newest timestamp of a batch before this share group delivers its " +
 			"records. 0 disables the delay. Odradek only."},
-	{Name: ShareDeadLetterRequired, Type: Bool, Default: "false", Internal: true,
+	{Name: ShareDeadLetterRequired, Type: Bool, Default: "true", Internal: true,
 		Doc: "Whether this share group keeps a record until its dead letter is written, even if the dead-letter " +
 			"topic is misconfigured. If false, the broker then archives the record without a dead letter. " +
 			"Odradek only."},

@@ -144,8 +144,8 @@ var stateEvents = []Event{
 	{Msg: "dead-letters-lost", Level: slog.LevelWarn, Fields: "group topic partition reason",
 		Description: "a share group archived records without dead letters because its dead-letter topic is " +
 			"misconfigured",
-		Action: "Fix the problem that the `reason` field describes. To keep such records instead, set " +
-			"`odradek.share.dlq.required=true` on the group."},
+		Action: "Fix the problem that the `reason` field describes. To keep such records instead, remove " +
+			"`odradek.share.dlq.required=false` from the group."},
 	{Msg: "dead-letters-blocked", Level: slog.LevelWarn, Fields: "group topic partition reason",
 		Description: "the broker cannot write a share group's dead letters; it keeps the records and retries",
 		Action:      "Fix the problem that the `reason` field describes before the records fill the group's window."},

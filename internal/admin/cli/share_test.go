@@ -103,8 +103,10 @@ func TestRedriveReportsWhatItCannotRepublish(t *testing.T) {
 }
 
 func TestHealthReportsDeadLetters(t *testing.T) {
-	for required, want := range map[string]string{"false": "has dropped 3", "true": "cannot write 3"} {
-		s := newQueueShell(t, "share.auto.offset.reset=earliest odradek.share.dlq.required="+required)
+	for setting, want := range map[string]string{
+		" odradek.share.dlq.required=false": "has dropped 3", "": "cannot write 3",
+	} {
+		s := newQueueShell(t, "share.auto.offset.reset=earliest"+setting)
 		s.run("topic delete dlq.orders", 0)
 		s.run("consume orders --share w --ack reject -n 3", 0)
 		s.await("cluster health -o json", "share group w "+want+" dead letters")

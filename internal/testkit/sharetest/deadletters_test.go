@@ -74,7 +74,7 @@ func TestDeadLetterTopicIsCreated(t *testing.T) {
 
 func TestMisconfiguredDeadLetterTopic(t *testing.T) {
 	r := newFixture(t, 1)
-	r.configure(useLetters)
+	r.configure(useLetters, "odradek.share.dlq.required=false")
 	r.produce(3, 0)
 	a := r.member("a")
 	r.equal(a.fetch(3), "0-2#1")
