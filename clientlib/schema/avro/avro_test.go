@@ -67,7 +67,10 @@ func TestLenientWithReferences(t *testing.T) {
 
 func TestRules(t *testing.T) {
 	const enum, fixed = `{"type":"enum","name":"E","symbols":`, `{"type":"fixed","size":1,"name":`
+	const decimal = `{"type":"bytes","logicalType":"decimal","precision":`
 	format.CheckRules(t, schema.Strict, withType, []ft.Rule{
+		{"scale", decimal + `4,"scale":2}`, decimal + `9,"scale":2}`, `["null",` + decimal + `9,"scale":3}]`,
+			"scale 3 in the reader and 2 in the writer"},
 		{"promotion", `"long"`, `"float"`, `"int"`, "TYPE_MISMATCH at /f"},
 		{"union", `["null","int"]`, `["long","null"]`, `["int","string"]`, "MISSING_UNION_BRANCH"},
 		{"new field", `"int"`, `"int"},{"name":"g","type":["null"],"default":null`,

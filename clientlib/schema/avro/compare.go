@@ -41,6 +41,10 @@ func (c *comparison) compare(reader, writer *node, at *walk.Path) (found walk.Fi
 	case !readable(reader.kind, writer.kind):
 		return walk.Found("TYPE_MISMATCH", at, "the reader type %s cannot read the writer type %s",
 			typeDescription{reader}, typeDescription{writer})
+	case reader.logical.decimal() && writer.logical.decimal() && reader.logical.scale != writer.logical.scale:
+		// Only the unscaled number is stored, so the reader would move the decimal point.
+		return walk.Found("TYPE_MISMATCH", at, "the decimal has the scale %d in the reader and %d in the writer; "+
+			"keep the scale, or add a field with another name", reader.logical.scale, writer.logical.scale)
 	case reader.element != nil:
 		return c.compare(reader.element, writer.element, at.Child(reader.elementKey()))
 	case reader.kind.named():
