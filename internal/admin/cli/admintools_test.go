@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -111,52 +110,21 @@ func TestStreamsAndSubscriptionCommands(t *testing.T) {
 	s.run("quorum unregister 2", exitFailed, "first run odradek cluster features upgrade metadata.version=33")
 }
 
-// The application pay-v2 has no group, as after its offsets have expired.
-func TestInternalTopicsOfAnExpiredApplicationAreKept(t *testing.T) {
-	s, nodes := newClusterShell(t, testcluster.Config{Settings: []string{"offsets.retention.minutes=60"}})
-	const stale = "pay-a-changelog pay-by-user-changelog pay-by-user-repartition pay-v2-a-changelog " +
-		"pay-KSTREAM-REDUCE-STATE-STORE-0000000003-changelog pay-v2-KSTREAM-MAP-0000000001-repartition"
-	s.run("topic create -p 2 pay-is-empty-changelog pay-in-use-changelog "+stale, 0)
-	client, err := clientlib.New(clientlib.Config{Bootstrap: nodes.Node(1).Address()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	producer, err := client.NewProducer(clientlib.ProducerConfig{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	produce := func(topic string, partition int32, age time.Duration) {
-		message := &clientlib.Message{Topic: topic, Partition: &partition, Timestamp: time.Now().Add(-age)}
-		if _, err := producer.ProduceWait(t.Context(), message); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for topic := range strings.FieldsSeq(stale + " pay-in-use-changelog") {
-		produce(topic, 1, 90*time.Minute)
-	}
-	produce("pay-in-use-changelog", 0, 30*time.Minute)
+// The application pay-v2 has no group, as after its deletion.
+func TestAmbiguousInternalTopicsMustBeNamed(t *testing.T) {
+	s, _ := newClusterShell(t, testcluster.Config{})
+	s.run("topic create pay-a-changelog pay-by-user-changelog pay-by-user-repartition pay-v2-a-changelog "+
+		"pay-KSTREAM-REDUCE-STATE-STORE-0000000003-changelog pay-v2-KSTREAM-MAP-0000000001-repartition", 0)
 	s.run("group reset-offsets pay --topic pay-by-user-repartition --to-earliest --execute", 0)
-	const risk = "whose group has expired may own pay-v2-KSTREAM-MAP-0000000001-repartition, pay-v2-a-changelog"
+	const risk = "may own pay-v2-KSTREAM-MAP-0000000001-repartition, pay-v2-a-changelog"
 	s.run("group delete-internal-topics pay --dry-run", 0, risk)
 	s.run("group delete-internal-topics pay --yes", exitUsage, risk, "--topic")
-	s.run("group delete-internal-topics pay --yes --topic pay-v2-a-changelog", 0, "deleted 1 of 1")
+
+	// The application pay may have the store v2-a.
+	s.run("group delete-internal-topics pay-v2 --yes", exitUsage, "may own pay-v2-a-changelog: ")
+	s.run("group delete-internal-topics pay-v2 --yes --topic pay-v2-a-changelog", 0, "deleted 1 of 1")
 	s.run("group delete-internal-topics pay-v2 --yes", 0, "deleted 1 of 1")
-	s.run("group delete-internal-topics pay --yes", 0, "deleted 6 of 6")
-
-	// The application web has expired, and may have had the store v2-a.
-	s.run("topic create web-v2-a-changelog web-v2-KSTREAM-MAP-0000000001-repartition", 0)
-	produce("web-v2-a-changelog", 0, 90*time.Minute)
-	produce("web-v2-KSTREAM-MAP-0000000001-repartition", 0, 90*time.Minute)
-	s.run("group delete-internal-topics web-v2 --yes", exitUsage, "has expired may own web-v2-a-changelog: ")
-
-	// The application pay has a group, and may have the store v3-a.
-	s.run("topic create pay-v3-a-changelog pay-v3-b-changelog pay-v3-b-repartition orders", 0)
-	s.run("group reset-offsets pay --topic orders --to-earliest --execute", 0)
-	s.run("group reset-offsets pay-v3 --topic pay-v3-b-repartition --to-earliest --execute", 0)
-	s.run("group delete-internal-topics pay-v3 --yes", exitUsage, "the group pay may own pay-v3-a-changelog: ")
-	s.run("group delete-internal-topics pay-v3 --yes --topic pay-v3-a-changelog", 0, "deleted 1 of 1")
-	s.run("group delete-internal-topics pay-v3 --yes", 0, "deleted 2 of 2")
+	s.run("group delete-internal-topics pay --yes", 0, "deleted 4 of 4")
 }
 
 func TestTokenCommands(t *testing.T) {

@@ -52,8 +52,8 @@ func DeleteInternalTopics() subcommand.Command {
 		Long: "Delete the internal topics of a stopped Kafka Streams application, and with them its state. The " +
 			"command prints the topics and asks for confirmation.\n\n" +
 			"It recognizes the topics by their names, such as APPLICATION-ID-counts-changelog, and omits the " +
-			"application's input topics and those that may belong to another group. Check the list, and use --topic " +
-			"if it has too many. If an application with a similar ID may own one, --yes requires --topic.",
+			"application's input topics and those that may belong to another group. If a name also fits an " +
+			"application with a similar ID, you must name each topic with --topic.",
 		Example: "  odradek group delete-internal-topics wordcount --dry-run\n" +
 			"  odradek group delete-internal-topics wordcount --topic wordcount-counts-changelog",
 		Args: cobra.ExactArgs(1),
@@ -83,8 +83,10 @@ func DeleteInternalTopics() subcommand.Command {
 			s.Log("nothing to delete: %s has no internal topics", args[0])
 			return nil
 		}
-		if err := checkOwnership(ctx, s, args[0], names, len(*only) > 0); err != nil {
-			return err
+		if len(*only) == 0 {
+			if err := checkOwnership(ctx, s, args[0], names); err != nil {
+				return err
+			}
 		}
 		count := trouble.Plural(len(names), "topic")
 		if allowed, err := guard.Allows(ctx, s, "the plan permanently deletes "+count); !allowed {
