@@ -297,7 +297,10 @@ func (s *sharedTable) checkVerify() {
 		first, last = min(first, id), max(last, id)
 	}
 	edits := fmt.Sprintf("equal; edited rows: %d, the first at %d\n", len(s.edited), first/eventPartitions)
-	out, _ := s.command("iceberg", "verify", "events")
+	if _, err := s.command("iceberg", "verify", "events"); err == nil {
+		s.t.Error("verify passes without --edited")
+	}
+	out := s.run("iceberg", "verify", "events", "--edited", fmt.Sprint(len(s.edited)))
 	if strings.Count(out, "\tequal\n") != eventPartitions-1 || !strings.Contains(out, edits) {
 		s.t.Errorf("verify does not print %q and two equal partitions:\n%s", edits, out)
 	}

@@ -104,12 +104,14 @@ func verify() subcommand.Command {
 	cmd := &cobra.Command{Use: "verify TOPIC", Short: "Compare the rows of a table with the records of its topic",
 		Long: "Make a broker compare every row with the retained log. It ignores differences that compaction, " +
 			"retention or odradek iceberg resume explains. If another engine has deleted or updated rows, it " +
-			"counts the missing and altered rows from before that statement as edited. --timeout does not limit the " +
-			"comparison.\n\n" +
-			"The exit code is 10 if any other row is missing, repeated or altered, or if the comparison is incomplete.",
+			"counts the missing and altered rows from before that statement as edited. It cannot tell them from lost " +
+			"rows, so state their number with --edited. --timeout does not limit the comparison.\n\n" +
+			"The exit code is 10 if more rows are edited, if any other row is missing, repeated or altered, or if " +
+			"the comparison is incomplete.",
 		Example: "  odradek iceberg verify orders", Args: cobra.ExactArgs(1),
 
 		Annotations: cmdclass.Routine.Annotations()}
+	edited := cmd.Flags().Uint64("edited", 0, "number of rows that your statements have deleted or updated")
 	return onTopic(cmd, func(ctx context.Context, s *subcommand.Session, topic string) error {
 		var partitions []manage.Comparison
 		whole, err := manage.Run(ctx, s.Client, icebergmsg.Verify, topic, &partitions)
@@ -132,8 +134,22 @@ func verify() subcommand.Command {
 			lines = append(lines, []string{topic, fmt.Sprint(c.Partition), fmt.Sprint(c.From), fmt.Sprint(c.To),
 				cmp.Or(problem, "equal") + describeEdits(c)})
 		}
+		err = cmp.Or(err, checkEdits(partitions, *edited))
 		return s.Show(whole, []string{"TOPIC", "PARTITION", "FROM", "TO", "RESULT"}, lines, err)
 	})
+}
+
+// checkEdits returns an error if more rows count as edited than the user has accounted for.
+func checkEdits(partitions []manage.Comparison, expected uint64) error {
+	var found uint64
+	for _, c := range partitions {
+		found += uint64(c.Edited)
+	}
+	if found <= expected {
+		return nil
+	}
+	return subcommand.Unmetf("rows that are missing or altered: %d, of which --edited accounts for %d; if the "+
+		"statements of another engine have changed them, pass the number of changed rows as --edited", found, expected)
 }
 
 func describeEdits(c manage.Comparison) string {
