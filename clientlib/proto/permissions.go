@@ -64,7 +64,11 @@ func (e *Error) MissingPermission() (Permission, bool) {
 		betweenNodes := need.When == request.AtController || need.When == request.Replicas ||
 			need.When == request.Brokers
 		i := slices.IndexFunc(need.Any, func(r request.Right) bool { return r.On == right.On })
-		if need.Code != e.Code || betweenNodes || i < 0 {
+		otherCause := (need.When == request.Tables) != (e.Message == request.TableDenied)
+		if need.Code != e.Code || betweenNodes || otherCause {
+			continue
+		}
+		if i < 0 {
 			continue
 		}
 		right = need.Any[i]

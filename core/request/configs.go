@@ -81,18 +81,24 @@ func authorizeAlterConfigs(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Af
 	for i := range req.Resources {
 		occurrences[configResource{req.Resources[i].ResourceType, req.Resources[i].ResourceName}]++
 	}
+	tables := tableDenials{}
+	change := func(e *kmsg.AlterConfigsRequestResourceConfig) (string, *string) { return e.Name, e.Value }
 	kept, denied := splitAllowed(req.Resources, func(c *kmsg.AlterConfigsRequestResource) bool {
 		malformed := hasMalformedChange(c.Configs, func(e *kmsg.AlterConfigsRequestResourceConfig) (string, bool) {
 			return e.Name, e.Value == nil
 		})
-		return malformed || occurrences[configResource{c.ResourceType, c.ResourceName}] > 1 ||
-			j.mayConfigure(s, c.ResourceType, c.ResourceName)
+		if malformed || occurrences[configResource{c.ResourceType, c.ResourceName}] > 1 {
+			return true
+		}
+		return j.mayConfigure(s, c.ResourceType, c.ResourceName) && (c.ResourceType != kmsg.ConfigResourceTypeTopic ||
+			permitsTable(j, tables, c.ResourceName, c.Configs, change))
 	})
 	req.Resources = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.AlterConfigsResponse)
 		for _, c := range denied {
 			code, message := configError(s, c.ResourceType)
+			message = tables.explain(c.ResourceType, c.ResourceName, message)
 			resp.Resources = append(resp.Resources, kmsg.AlterConfigsResponseResource{
 				ResourceType: c.ResourceType, ResourceName: c.ResourceName, ErrorCode: code, ErrorMessage: message,
 			})
@@ -133,19 +139,25 @@ func authorizeIncrementalAlterConfigs(j *Judge, s *Spec, r kmsg.Request) (kmsg.R
 	for i := range req.Resources {
 		occurrences[configResource{req.Resources[i].ResourceType, req.Resources[i].ResourceName}]++
 	}
+	tables := tableDenials{}
+	change := func(e *kmsg.IncrementalAlterConfigsRequestResourceConfig) (string, *string) { return e.Name, e.Value }
 	kept, denied := splitAllowed(req.Resources, func(c *kmsg.IncrementalAlterConfigsRequestResource) bool {
 		malformed := hasMalformedChange(c.Configs,
 			func(e *kmsg.IncrementalAlterConfigsRequestResourceConfig) (string, bool) {
 				return e.Name, e.Value == nil && e.Op != kmsg.IncrementalAlterConfigOpDelete
 			})
-		return malformed || occurrences[configResource{c.ResourceType, c.ResourceName}] > 1 ||
-			j.mayConfigure(s, c.ResourceType, c.ResourceName)
+		if malformed || occurrences[configResource{c.ResourceType, c.ResourceName}] > 1 {
+			return true
+		}
+		return j.mayConfigure(s, c.ResourceType, c.ResourceName) && (c.ResourceType != kmsg.ConfigResourceTypeTopic ||
+			permitsTable(j, tables, c.ResourceName, c.Configs, change))
 	})
 	req.Resources = kept
 	return nil, func(r kmsg.Response) {
 		resp := r.(*kmsg.IncrementalAlterConfigsResponse)
 		for _, c := range denied {
 			code, message := configError(s, c.ResourceType)
+			message = tables.explain(c.ResourceType, c.ResourceName, message)
 			resp.Resources = append(resp.Resources, kmsg.IncrementalAlterConfigsResponseResource{
 				ResourceType: c.ResourceType, ResourceName: c.ResourceName, ErrorCode: code, ErrorMessage: message,
 			})

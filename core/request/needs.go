@@ -42,6 +42,7 @@ const (
 	Others            // requests or parts that no other Need covers
 	Creating          // requests that automatically create missing topics
 	Configs           // responses that include the configuration of a new topic
+	Tables            // requests that give a topic an Iceberg table
 )
 
 const (
@@ -79,7 +80,8 @@ var (
 	nodesOnly     = []Need{{Always, []Right{{clusterAction, cluster}}, Whole, clusterDenied}}
 	altersConfigs = []Need{{Always, []Right{{alterConfigs, topic}}, Each, topicDenied},
 		{Always, []Right{{alterConfigs, group}}, Each, groupDenied},
-		{Others, []Right{{alterConfigs, cluster}}, Each, clusterDenied}}
+		{Others, []Right{{alterConfigs, cluster}}, Each, clusterDenied}, enablesTable}
+	enablesTable = Need{Tables, []Right{{read, topic}}, Each, topicDenied}
 )
 
 // need returns the first Need of the Spec that has the given condition and resource type.

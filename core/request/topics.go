@@ -155,6 +155,7 @@ var createTopicsSpec = Spec{
 	Needs: []Need{
 		{Always, []Right{{create, cluster}, {create, topic}}, Each, topicDenied},
 		{Configs, []Right{{describeConfigs, topic}}, Each, topicDenied},
+		enablesTable,
 	},
 	Authorize: authorizeCreateTopics,
 	Errors: errorPerItem(
@@ -186,8 +187,11 @@ func authorizeCreateTopics(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Af
 	for i := range req.Topics {
 		occurrences[req.Topics[i].Topic]++
 	}
+	tables := tableDenials{}
+	change := func(e *kmsg.CreateTopicsRequestTopicConfig) (string, *string) { return e.Name, e.Value }
 	kept, denied := splitAllowed(req.Topics, func(t *kmsg.CreateTopicsRequestTopic) bool {
-		return occurrences[t.Topic] > 1 || t.Topic == metadataLog || j.permits(n, t.Topic)
+		isInvalid := occurrences[t.Topic] > 1 || t.Topic == metadataLog
+		return isInvalid || j.permits(n, t.Topic) && permitsTable(j, tables, t.Topic, t.Configs, change)
 	})
 	req.Topics = kept
 	return nil, func(r kmsg.Response) {
@@ -199,9 +203,9 @@ func authorizeCreateTopics(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Af
 			}
 		}
 		for _, t := range denied {
-			message := "Authorization failed."
+			message := tables.explain(kmsg.ConfigResourceTypeTopic, t.Topic, new("Authorization failed."))
 			out := kmsg.NewCreateTopicsResponseTopic()
-			out.Topic, out.ErrorCode, out.ErrorMessage, out.Configs = t.Topic, int16(n.Code), &message,
+			out.Topic, out.ErrorCode, out.ErrorMessage, out.Configs = t.Topic, int16(n.Code), message,
 				[]kmsg.CreateTopicsResponseTopicConfig{}
 			resp.Topics = append(resp.Topics, out)
 		}
