@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"odradek/core/errcode"
 	"odradek/core/mirror"
 	"odradek/core/record"
 )
@@ -16,6 +17,7 @@ type Promotion struct {
 	Topics []string  // topic patterns; empty selects all, and stops mirroring new topics and ACLs
 	Idle   int64     // how long the source must be unchanged
 	Limit  WaitLimit // of the wait for an idle source and a complete copy
+	Verify bool      // first compare all records that have been copied
 }
 
 // sourceState holds the source's end offsets and committed offsets. They must stop changing before a promotion.
@@ -47,6 +49,11 @@ func (now *sourceState) describeChange(before *sourceState) (change string) {
 // Promote waits until the source is idle and the mirror has all its records and committed offsets, and then makes the
 // topics writable. It returns the final status, which reports any write to the source during the cutover.
 func Promote(s *Session, p Promotion) (*Status, error) {
+	if p.Verify {
+		if err := s.verifyCopied(&p); err != nil {
+			return nil, err
+		}
+	}
 	var v *mirrorView
 	var source *cluster
 	var last *sourceState
@@ -94,6 +101,62 @@ func Promote(s *Session, p Promotion) (*Status, error) {
 	status := v.status()
 	status.Gaps = append(status.Gaps, s.deniedWritesGap(v, p.Topics)...)
 	return status, err
+}
+
+// verifyCopied fails if the selected topics differ from the source's at any offset that both clusters have. The mirror
+// itself compares only the last batches, so it can miss that a diverged clone has replaced the source.
+func (s *Session) verifyCopied(p *Promotion) error {
+	verified := map[string]bool{}
+	return s.pollCopy(p.Limit, func(*copyProgress) (string, error) {
+		v, err := s.describe(p.Name)
+		if err != nil {
+			return "", err
+		}
+		source, err := s.sourceMetadata(&v.Mirror, nil)
+		if err != nil {
+			return "", err
+		}
+		for _, t := range v.selectTopics(p.Topics) {
+			sourceTopic := source.topics[t.Name]
+			isCopy := t.State == mirror.Copying && sourceTopic != nil && !sourceTopic.isRecreated(t.SourceID)
+			if !isCopy || verified[t.Name] { // inspectPromotion reports why a topic is no copy
+				continue
+			}
+			err := s.requireEqual(t.Name)
+			for n := 0; codeOf(err) == errcode.OffsetOutOfRange && n < 3; n++ {
+				err = s.requireEqual(t.Name) // retention has advanced a log start offset
+			}
+			if err != nil {
+				return "", err
+			}
+			verified[t.Name] = true
+		}
+		return "", nil
+	})
+}
+
+func (s *Session) requireEqual(topic string) error {
+	s.Progress("comparing " + topic)
+	_, local, err := s.spans(Local, topic)
+	if err != nil {
+		return err
+	}
+	_, source, err := s.spans(Source, topic)
+	if err != nil {
+		return err
+	}
+	retention, err := s.tombstoneRetentions(topic)
+	for i := 0; err == nil && i < min(len(local), len(source)); i++ {
+		c := Comparison{Topic: topic, Partition: int32(i), From: max(local[i].start, source[i].start)}
+		c.To = max(min(local[i].end, source[i].end), c.From)
+		err = s.verifyPartition(&c, [2]span{local[i], source[i]}, retention)
+		if err == nil && c.FirstDifference != nil {
+			return errorf(Unmet, "nothing was promoted, because the clusters differ at offset %d of %s-%d: check that "+
+				"the source is the original cluster, or keep this copy with --skip-verify", *c.FirstDifference,
+				topic, i)
+		}
+	}
+	return err
 }
 
 // inspectPromotion reads the state of both clusters, and returns in waitsFor what still blocks the promotion. The

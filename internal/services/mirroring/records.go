@@ -65,6 +65,7 @@ func convertLegacyBatch(legacy *record.Batch, codec record.Codec) (record.Batch,
 type digest struct {
 	offset     record.Offset
 	sum        uint64
+	content    uint64        // like sum, but without the producer
 	base       record.Offset // the base offset of the record's batch
 	batchBytes int32
 
@@ -81,15 +82,6 @@ func appendDigests(dst []digest, b *record.Batch, within span, codec record.Code
 		return dst, nil
 	}
 	marker, _ := b.Marker()
-	var h xxhash.Digest
-	var scratch [8]byte
-	number := func(n int64) { _, _ = h.Write(binary.BigEndian.AppendUint64(scratch[:0], uint64(n))) }
-	field := func(data []byte) {
-		if number(int64(len(data))); data == nil {
-			number(-1)
-		}
-		_, _ = h.Write(data)
-	}
 	records := b.Records(codec, nil)
 	for records.Next() {
 		r := &records.Record
@@ -102,21 +94,39 @@ func appendDigests(dst []digest, b *record.Batch, within span, codec record.Code
 		if b.Attributes&record.AttrTransactional != 0 {
 			d.producer = b.ProducerID
 		}
-		h.Reset()
-		for _, n := range [...]int64{int64(d.time), int64(b.ProducerID), int64(b.ProducerEpoch), int64(b.BaseSequence),
-			int64(b.Attributes & (record.AttrTransactional | record.AttrControl | record.AttrLogAppendTime))} {
-			number(n)
+		d.content = contentSum(d.time, r)
+		var fields [5 * 8]byte
+		attributes := b.Attributes & (record.AttrTransactional | record.AttrControl | record.AttrLogAppendTime)
+		for i, n := range [...]int64{int64(d.content), int64(b.ProducerID), int64(b.ProducerEpoch),
+			int64(b.BaseSequence), int64(attributes)} {
+			binary.BigEndian.PutUint64(fields[8*i:], uint64(n))
 		}
-		field(r.Key)
-		field(r.Value)
-		for _, header := range r.Headers {
-			field(header.Key)
-			field(header.Value)
-		}
-		d.sum = h.Sum64()
+		d.sum = xxhash.Sum64(fields[:])
 		dst = append(dst, d)
 	}
 	return dst, records.Err()
+}
+
+// contentSum is a fingerprint of what a consumer gets: a record's timestamp, key, value and headers.
+func contentSum(timestamp record.UnixMillis, r *record.Record) uint64 {
+	var h xxhash.Digest
+	var scratch [8]byte
+	number := func(n int64) { _, _ = h.Write(binary.BigEndian.AppendUint64(scratch[:0], uint64(n))) }
+	field := func(data []byte) {
+		if number(int64(len(data))); data == nil {
+			number(-1)
+		}
+		_, _ = h.Write(data)
+	}
+	h.Reset()
+	number(int64(timestamp))
+	field(r.Key)
+	field(r.Value)
+	for _, header := range r.Headers {
+		field(header.Key)
+		field(header.Value)
+	}
+	return h.Sum64()
 }
 
 // newFetch returns a read_uncommitted Fetch request without a fetch session.

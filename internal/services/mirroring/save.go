@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"odradek/core/errcode"
 	"odradek/core/record"
 )
 
@@ -45,7 +46,7 @@ func (x *partitionSaver) read(side Side, within span, visit func(*record.Batch) 
 }
 
 // save saves the committed records at or after p.From. It also saves earlier records whose transaction is committed
-// only in the local log.
+// only in the local log. It omits the records that the source has.
 func (s *Session) save(at partition, p *RejoinPartition, files Saver) error {
 	if p.Saved, p.Undecided = 0, 0; p.From >= p.End {
 		return nil
@@ -159,6 +160,8 @@ func (x *partitionSaver) write(files Saver) error {
 	}
 	var open [2]RecordFile // the files for committed and for undecided records
 	var writeErr error
+	source := &reader{s: x.s, side: Source, p: x.at, fetchBytes: scanBytes,
+		span: span{max(from, p.source.start), min(p.End, p.source.end)}}
 	err := x.read(Local, span{max(from, p.local.Start), p.End}, func(b *record.Batch) bool {
 		commit, decided, lowestToSave := true, true, p.From
 		if b.Attributes&record.AttrTransactional != 0 {
@@ -177,11 +180,19 @@ func (x *partitionSaver) write(files Saver) error {
 		records := b.Records(x.s.Codec, nil)
 		for writeErr == nil && records.Next() {
 			offset := b.BaseOffset + record.Offset(records.Record.OffsetDelta)
-			if offset >= lowestToSave && *file == nil {
+			if offset < lowestToSave {
+				continue
+			}
+			timestamp, exists := b.Timestamp(&records.Record), false
+			exists, writeErr = source.hasPlainRecord(offset, contentSum(timestamp, &records.Record))
+			if exists || writeErr != nil {
+				continue
+			}
+			if *file == nil {
 				*file, writeErr = files.Create(x.at.topic, x.at.index, !decided)
 			}
-			if offset >= lowestToSave && writeErr == nil {
-				writeErr = (*file).Write(offset, b.Timestamp(&records.Record), &records.Record)
+			if writeErr == nil {
+				writeErr = (*file).Write(offset, timestamp, &records.Record)
 				*count++
 			}
 		}
@@ -194,6 +205,41 @@ func (x *partitionSaver) write(files Saver) error {
 		if err = cmp.Or(err, writeErr); err == nil && file != nil {
 			err = file.Commit()
 		}
+	}
+	return err
+}
+
+// hasPlainRecord reports whether a log has a record with the given content at an offset, outside a transaction. A
+// restore from a continuous backup keeps offsets but removes producer IDs, so its records differ only in those. The
+// offsets of successive calls must ascend.
+func (r *reader) hasPlainRecord(offset record.Offset, content uint64) (bool, error) {
+	for {
+		if len(r.digests) == 0 {
+			r.start = max(r.start, offset)
+		}
+		d, err := r.peek()
+		if codeOf(err) == errcode.OffsetOutOfRange {
+			if err = r.skipDeleted(); err == nil {
+				continue
+			}
+		}
+		if err != nil || d == nil || d.offset > offset {
+			return false, err
+		}
+		if d.offset == offset {
+			return d.content == content && d.producer == record.NoProducer && !d.marker, nil
+		}
+		r.digests = r.digests[1:]
+	}
+}
+
+// skipDeleted continues at the log start offset. If that is no later, the log has lost its end, and the read ends.
+func (r *reader) skipDeleted() error {
+	_, logs, err := r.s.spans(r.side, r.p.topic)
+	if start := spanAt(logs, int(r.p.index)).start; start > r.start {
+		r.start = start
+	} else {
+		r.start = r.end
 	}
 	return err
 }

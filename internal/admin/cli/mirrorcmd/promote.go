@@ -18,7 +18,8 @@ import (
 
 func promote(read ReadSource) subcommand.Command {
 	cmd := &cobra.Command{Use: "promote NAME", Short: "Make mirrored topics writable without losing records",
-		Long: "Wait until the source's log ends and committed offsets have been constant for --idle, no transaction " +
+		Long: "Compare all copied records with the source's, and fail with exit code 10 if they differ. " +
+			"Wait until the source's log ends and committed offsets have been constant for --idle, no transaction " +
 			"is open, and the mirror has all records and offsets. Then make the topics writable. Without --topic, " +
 			"the mirror also stops copying new topics and ACLs.\n\n" +
 			"If the wait exceeds --timeout, the topics stay read-only, and the exit code is 10.",
@@ -30,6 +31,8 @@ func promote(read ReadSource) subcommand.Command {
 	from.add(cmd)
 	topics.add(cmd, "promote")
 	cmd.Flags().Var(quantity.DurationFlag(&idle, 10*time.Second), "idle", "time for which the source must be unchanged")
+	skipVerify := cmd.Flags().Bool("skip-verify", false,
+		"do not compare the records, which shortens the cutover if odradek mirror verify has just passed")
 	return commandWithMirrorName(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
 		limit := waitLimit(s)
 		if timeout := cmp.Or(limit.Total, limit.Stall); idle < 0 || timeout > 0 && int64(idle) >= timeout {
@@ -49,7 +52,7 @@ func promote(read ReadSource) subcommand.Command {
 		var result *mirroring.Status
 		err = run(ctx, s, source, func(m *mirroring.Session) (err error) {
 			result, err = mirroring.Promote(m, mirroring.Promotion{Name: name, Topics: topics, Idle: int64(idle),
-				Limit: limit})
+				Limit: limit, Verify: !*skipVerify})
 			return err
 		})
 		if result == nil {

@@ -5,6 +5,8 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/api"
+	"odradek/core/errcode"
+	"odradek/core/record"
 	"odradek/internal/services/mirroring"
 	"odradek/internal/services/mirroring/host"
 )
@@ -84,4 +86,44 @@ func TestCompactedSourceWithoutDescribeConfigs(t *testing.T) {
 	if at := verify().Partitions[0].FirstDifference; at == nil || *at != 1 {
 		t.Error("verify does not report the record whose tombstone was never copied")
 	}
+}
+
+// The mirror is paused, so only the promotion can notice that the source has another history.
+func TestPromoteComparesAllRecords(t *testing.T) {
+	t.Parallel()
+	a, b := start(t, "a", 1), start(t, "b", 1)
+	a.run("topic create t")
+	a.produce("t", 0, "same")
+	restore := a.snapshot()
+	a.produce("t", 0, "original")
+	b.mirror(a, "--topic t")
+	b.sync()
+	b.pause()
+	restore()
+	a.produce("t", 0, "clone")
+	b.expectExit("mirror promote m --idle 50ms --source "+a.file, 10, "differ at offset 1 of t-0")
+	equal(t, "produce", b.produceAs("t", 0, record.NoProducer, "no"), errcode.PolicyViolation)
+}
+
+func TestRejoinOmitsTheRecordsOfARestoredSource(t *testing.T) {
+	t.Parallel()
+	store := "file://" + t.TempDir()
+	a := start(t, "a", 1, "tier.url="+store, "backup.enable=true", "backup.interval.ms=3600000")
+	b := start(t, "b", 1)
+	a.run("topic create t")
+	a.produceAs("t", 0, 77, "plain")
+	a.begin("committed").send("t", "committed").commit()
+	a.awaitValues("t", "plain committed")
+	a.run("backup create")
+	a.produce("t", 0, "lost")
+	b.mirror(a, "--topic t")
+	b.awaitValues("t", "plain committed lost")
+	b.run("mirror failover m -y")
+	b.run("mirror delete m")
+	a.run("topic delete t")
+	a.run("restore --topic t --from " + store)
+	b.mirror(a, "--topic t")
+	_, saved := b.rejoin(a)
+	equal(t, "saved", saved, "lost")
+	b.awaitValues("t", "plain committed")
 }
