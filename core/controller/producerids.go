@@ -29,13 +29,12 @@ func (s *State) withRandomGap(skip []image.Record) []image.Record {
 	return skip
 }
 
-// nextProducerID returns the first ID of the next block. With mirroring enabled, it is in the cluster's private range.
+// nextProducerID returns the first ID of the next block. It is in the cluster's private range, whose start is random,
+// because an empty metadata log may replace one whose producers are still running.
 func (s *State) nextProducerID(img *image.Image) record.ProducerID {
-	next, gap := img.NextProducerID(), s.Sessions.producerIDGap
+	random := binary.BigEndian.Uint64(s.Incarnation[8:]) % mirror.CounterStarts
+	next, gap := mirror.FirstPrivateID(img.NextProducerID(), random), s.Sessions.producerIDGap
 	s.Sessions.producerIDGap = 0
-	if s.Config.Mirror.Dir != "" && !mirror.IsPrivateID(next) {
-		next = mirror.FirstPrivateID(next, s.Random.N(mirror.CounterStarts))
-	}
 	if next > math.MaxInt64/2 {
 		return next
 	}

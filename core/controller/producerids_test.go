@@ -79,6 +79,21 @@ func TestControllersOfOneLogAllocateSeparateProducerIDs(t *testing.T) {
 	}
 }
 
+func TestNewClustersAllocateSeparateProducerIDs(t *testing.T) {
+	var starts []int64
+	for _, incarnation := range []record.UUID{{12: 1}, {12: 2}} {
+		w := newTierCluster(t, withStore)
+		w.s.Incarnation = incarnation
+		starts = append(starts, w.allocateProducerIDs().ProducerIDStart)
+		if end := mirror.SharedIDsEnd(w.img.NextProducerID()); end != 0 {
+			t.Errorf("another cluster may have the IDs below %d", end)
+		}
+	}
+	if starts[1]-starts[0] < 1<<20 {
+		t.Errorf("the first blocks start at %d", starts)
+	}
+}
+
 func TestNewLogsContinueAtSeparateProducerIDs(t *testing.T) {
 	for name, begin := range map[string]func(w *world){
 		"a restore": func(w *world) {

@@ -7,8 +7,8 @@ import (
 	"odradek/core/record"
 )
 
-// Clusters assign producer IDs from 0, so a copied batch can have the ID of a local producer. A cluster that supports
-// mirrors therefore moves to a random range, which no other cluster uses. An ID in that range has these bits:
+// Kafka assigns producer IDs from 0, so a copied or restored batch can have the ID of a local producer. Every cluster
+// therefore moves to a random range, which no other cluster uses. An ID in that range has these bits:
 //
 //	52     1
 //	46-51  the bit length of the cluster's next ID before the move

@@ -49,7 +49,7 @@ func (n *Node) publishToModel(img *image.Image) {
 		p.model = &model.Broker{ID: int32(n.Self()), Host: host, Port: int32(number), Listener: ListenerName(false),
 			ClusterID: p.View.ClusterID, AutoCreate: n.Cfg.AutoCreateTopics, Authorizer: n.Cfg.Authorizer,
 			Limits:     n.Cfg.Limits,
-			SuperUsers: n.Cfg.SuperUsers, AllowEveryone: n.Cfg.AllowEveryone, Mirroring: n.Cfg.Mirror.Dir != ""}
+			SuperUsers: n.Cfg.SuperUsers, AllowEveryone: n.Cfg.AllowEveryone}
 		n.W.models.log.start(n)
 		n.W.models.group.start(n)
 		n.W.models.admin.start(n)

@@ -68,7 +68,7 @@ func (h *Host) unknownPartitions(body kmsg.Request) kmsg.Response {
 	return nil
 }
 
-// nextProducerID allocates no ID for an empty, idle coordinator, so that the first producer gets ID 0.
+// nextProducerID allocates no ID for an empty, idle coordinator.
 func (h *Host) nextProducerID(s *Shard) record.ProducerID {
 	if s.Rep.Ends.Log == 0 && s.currentToken == 0 {
 		return record.NoProducer

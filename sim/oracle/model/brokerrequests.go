@@ -99,7 +99,7 @@ func (r *ruling) allocateProducerIDs() kmsg.Response {
 	first, end := r.image.NextProducerID(), r.decision.After.NextProducerID()
 	r.require(end > first, "the metadata reserves no producer IDs")
 	start := end - record.ProducerID(max(r.actual.(*kmsg.AllocateProducerIDsResponse).ProducerIDLen, 1))
-	if r.broker.Mirroring && mirror.IsPrivateID(end) && !mirror.IsPrivateID(first) {
+	if mirror.IsPrivateID(end) && !mirror.IsPrivateID(first) {
 		r.require(mirror.SharedIDsEnd(end) >= first, "the private range does not record the earlier producer IDs")
 	} else {
 		r.require(start >= first, "the block overlaps an earlier one")

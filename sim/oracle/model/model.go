@@ -74,7 +74,6 @@ type Broker struct {
 	Authorizer    bool   // authorizer.class.name is set
 	SuperUsers    string // super.users
 	AllowEveryone bool   // allow.everyone.if.no.acl.found
-	Mirroring     bool   // mirror.sources.dir is set
 	Limits        limit.Scale
 
 	Logs   LogState

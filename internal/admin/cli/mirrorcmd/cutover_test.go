@@ -1,7 +1,10 @@
 package mirrorcmd_test
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -12,7 +15,7 @@ import (
 	"odradek/core/errcode"
 	"odradek/core/record"
 	"odradek/internal/testkit/need"
-	"odradek/node/runtime"
+	"odradek/sim/scenario"
 )
 
 func (c *cluster) endOffset(topic string) int64 {
@@ -86,22 +89,25 @@ func TestProducersStaySeparateWithoutTheFeature(t *testing.T) {
 	equal(t, "the end offset", b.endOffset("t"), 2)
 }
 
-// A cluster that has assigned producer IDs before mirroring was enabled marks exactly the partitions that have one of
+// A cluster that has assigned producer IDs from 0, as Kafka does, marks exactly the partitions that have one of
 // them, even if that producer has been idle for long.
 func TestOnlyASharedProducerIDNeedsAMarker(t *testing.T) {
 	t.Parallel()
 	a, b := start(t, "a", 1), start(t, "b", 1, "producer.id.expiration.ms=50",
 		"producer.id.expiration.check.interval.ms=20")
 	b.stop(1)
-	b.check(b.nodes.Node(1).Start(t.Context(), func(_ int, o *runtime.Options) {
-		o.Config = append(o.Config, contract.KeyValue{Key: "mirror.sources.dir"})
-	}))
-	early := b.newProducerID()
-	b.stop(1)
+	const early = 7
+	firstRecords, err := (&scenario.LongLife{NextProducer: 1000}).Snapshot()
+	b.check(err)
+	dir := b.nodes.Node(1).Dir()
+	identity, err := os.ReadFile(filepath.Join(dir, "meta.properties"))
+	b.check(errors.Join(err, os.RemoveAll(dir), os.Mkdir(dir, 0o700)))
+	b.write(filepath.Join(dir, "meta.properties"), string(identity))
+	b.write(filepath.Join(dir, contract.BootstrapName), string(firstRecords))
 	b.restart(1)
 	a.run("topic create shared separate")
 	a.produceAs("shared", 0, early, "copied")
-	unassigned := 2*early + 5000 // the cluster remembers only the bit length of its IDs
+	const unassigned = 5000 // the cluster remembers only the bit length of its IDs
 	a.produceAs("shared", 0, unassigned, "copied")
 	a.produceAs("separate", 0, unassigned, "copied")
 	b.mirror(a, "--topic *")
