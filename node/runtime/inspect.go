@@ -11,7 +11,6 @@ import (
 	"odradek/core/contract"
 	"odradek/core/controller/demotion"
 	"odradek/core/image"
-	"odradek/core/record"
 	"odradek/disk/segment"
 	"odradek/disk/store"
 	"odradek/internal/base/trouble"
@@ -144,8 +143,8 @@ func (n *Node) inspect() {
 // Image returns the published metadata.
 func (n *Node) Image() *image.Image { return n.image.Load() }
 
-// ReadyToken returns the object store's latest owner token at the time when the node became ready.
-func (n *Node) ReadyToken() record.UUID { return n.token }
+// StartedEmpty reports whether the node had no metadata when it started, so that its disk was not restored.
+func (n *Node) StartedEmpty() bool { return n.startedEmpty }
 
 // Connections returns how many connections are open, by the name of their listener.
 func (n *Node) Connections() map[string]int { return n.server.Connections() }
@@ -161,9 +160,6 @@ type Space struct {
 	Path        string
 	Free, Total int64
 }
-
-// MetadataDir returns the path of the directory that has the metadata log.
-func (n *Node) MetadataDir() string { return n.dirs[0].path }
 
 // OfflineDirs returns the paths of the log directories that are given up: at the start, or since.
 func (n *Node) OfflineDirs() []string {

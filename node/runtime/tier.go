@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"odradek/core/config"
@@ -33,9 +32,6 @@ type tierHost struct {
 	throttle          *objects.Throttle
 	node              *config.Node // with the dynamic properties of the latest metadata image
 	restoreCacheTimer *time.Timer  // frees the cached state of restore sources; nil before the first restore
-
-	firstCheck      sync.Once
-	firstCheckStart atomic.Pointer[time.Time] // nil unless the first check of the store's owner is running
 
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -132,27 +128,7 @@ func (t *tierHost) start(job contract.Job, complete func([]contract.Event)) {
 	} else if job.Tier.Restore != nil {
 		t.restoreCacheTimer.Reset(restoreCacheRetention)
 	}
-	isCheck := job.Tier.Kind == contract.TierCheck
-	if isCheck {
-		t.firstCheck.Do(func() { t.firstCheckStart.Store(new(time.Now())) })
-	}
-	t.running.Go(func() {
-		complete([]contract.Event{t.runner.Do(t.ctx, &job)})
-		if isCheck {
-			t.firstCheckStart.Store(nil)
-		}
-	})
-}
-
-// FirstStoreCheckAge returns how long the broker's first check of the object store's owner has been running. It
-// returns 0 before and after that check.
-func (n *Node) FirstStoreCheckAge() time.Duration {
-	if n.tier != nil {
-		if start := n.tier.firstCheckStart.Load(); start != nil {
-			return time.Since(*start)
-		}
-	}
-	return 0
+	t.running.Go(func() { complete([]contract.Event{t.runner.Do(t.ctx, &job)}) })
 }
 
 // interrupt makes all requests to the object store fail at once, including later ones.

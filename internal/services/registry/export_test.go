@@ -17,7 +17,6 @@ func NewTestStore(t testing.TB, node *runtime.Node, endpoint runtime.LocalEndpoi
 		t.Fatal(err)
 	}
 	store.catchUpTimeout, store.writeTimeout = 2*time.Minute, 2*time.Minute
-	store.ownerCheckTimeout = 2 * time.Minute
 	t.Cleanup(store.Close)
 	return store
 }
@@ -41,6 +40,3 @@ func (s *Server) Cached(text string) bool {
 
 // SetCatchUpTimeout must be called before the store is used.
 func (s *Store) SetCatchUpTimeout(timeout time.Duration) { s.catchUpTimeout = timeout }
-
-// SetOwnerCheckTimeout must be called before the store is used.
-func (s *Store) SetOwnerCheckTimeout(timeout time.Duration) { s.ownerCheckTimeout = timeout }

@@ -92,7 +92,12 @@ func TestTakeoverSurvivesCompaction(t *testing.T) {
 		a.run(expected + `
 			GET /schemas/ids/40 => 40403 *
 			GET /config => {"compatibilityLevel":"BACKWARD"}
-			POST /subjects/a/versions {"schema":'"double"'} => {"id":41,"version":5,*`)
+			POST /subjects/a/versions {"schema":'"double"'} => *"version":5,*`)
+		// The start has left a gap, whose record repeats the highest ID that the registry knew.
+		records := k.Records("_schemas")
+		if gap := string(records[len(records)-2].Value); !strings.Contains(gap, `".":40`) {
+			t.Errorf("the registry has forgotten ID 40: %s", gap)
+		}
 	}, odradektest.Topic("_schemas", 1, "segment.ms=100", "delete.retention.ms=100", "min.cleanable.dirty.ratio=0"))
 }
 

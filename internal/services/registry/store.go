@@ -37,10 +37,9 @@ type Store struct {
 	reads, polls, writes *clientlib.Client
 
 	catchUpTimeout, writeTimeout time.Duration
-	ownerCheckTimeout            time.Duration // measured from the time in started
 
-	started      time.Time
-	copiedMillis int64 // see state.Evidence
+	isNew      bool         // this process began with an empty metadata log, before the schemas topic existed
+	gapAtStart atomic.Int32 // see state.Evidence
 
 	view      atomic.Pointer[state.View]
 	loaded    atomic.Bool   // the store has reached the end of the topic at least once
@@ -50,8 +49,6 @@ type Store struct {
 	writing   *fair.Slots   // held while a request appends, so that this node's writes do not conflict
 	recording chan struct{} // held during recordAssignedIDs
 	reader    *reader       // owned by the goroutine that runs the rounds
-
-	storeConflict, storeFailing atomic.Bool // the latest results of checkStoreOwner
 
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -76,9 +73,9 @@ func NewStore(node *runtime.Node, log *slog.Logger) (*Store, error) {
 func newStore(
 	node *runtime.Node, endpoint runtime.LocalEndpoint, cfg config.Registry, log *slog.Logger,
 ) (*Store, error) {
+	_, hasTopic := node.Image().Topic(cfg.Topic)
 	s := &Store{node: node, nodeID: endpoint.NodeID, cfg: cfg, log: log, formats: newFormatCache(),
-		catchUpTimeout: 5 * time.Second, writeTimeout: 10 * time.Second, ownerCheckTimeout: 5 * time.Second,
-		started: time.Now(), copiedMillis: copiedMillis(node.MetadataDir()),
+		catchUpTimeout: 5 * time.Second, writeTimeout: 10 * time.Second, isNew: node.StartedEmpty() && !hasTopic,
 		wake: make(chan struct{}, 1), writing: fair.NewSlots(1), recording: make(chan struct{}, 1),
 		progress: make(chan struct{})}
 	for _, client := range []**clientlib.Client{&s.reads, &s.polls, &s.writes} {
@@ -194,6 +191,9 @@ func (s *Store) runRound() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.failure = err; err == nil {
+		if !s.loaded.Load() {
+			s.gapAtStart.Store(s.View().Gap())
+		}
 		s.loaded.Store(true)
 		s.inOutage.Store(false)
 		close(s.progress)

@@ -38,9 +38,6 @@ func (s *Store) execute(ctx context.Context, principal string, request state.Req
 	if step.Action == state.Respond {
 		return step.Response, false
 	}
-	if request.Kind == state.Register {
-		s.checkStoreOwner(ctx)
-	}
 	response, appended := s.write(ctx, principal, op, step, formats)
 	if appended && request.Kind == state.Register {
 		s.recordAssignedIDs()
@@ -50,8 +47,7 @@ func (s *Store) execute(ctx context.Context, principal string, request state.Req
 
 func (s *Store) viewFor(formats *formatCache) *state.View {
 	known := readEvidence(s.node.Image(), time.Now())
-	known.Restore += s.storeEvidence()
-	known.CopiedMillis = s.copiedMillis
+	known.Started, known.GapAtStart = !s.isNew, s.gapAtStart.Load()
 	return s.View().For(formats, known)
 }
 
@@ -74,8 +70,8 @@ func (s *Store) write(ctx context.Context, principal string, op *state.Operation
 	}
 	defer s.writing.Release(principal)
 	formats = formats.forOwner("writer") // not the user's share: other writes wait for this one
-	// Evaluate the request again if other writes were applied while it waited, or if there is a new sign of a restore.
-	if s.View().End() != step.Offset || s.storeEvidence() != "" {
+	// Evaluate the request again if other writes were applied while it waited.
+	if s.View().End() != step.Offset {
 		step = op.CaughtUp(s.viewFor(formats))
 	}
 	for step.Action != state.Respond {

@@ -13,8 +13,8 @@ const (
 	floorEntry   = "floor"    // key of the ID floor: all new IDs must be above this value
 	restoreEntry = "restore " // key prefix for each Evidence.Restore that has raised the floor
 
-	// copyEntry holds the time until which copied files have raised the floor, in seconds since 2020.
-	copyEntry = restoreEntry + "/copied"
+	// gapEntry holds the end of the latest gap after a start. Unlike the floor, it does not restrict imports.
+	gapEntry = restoreEntry + "/started"
 )
 
 const (
@@ -31,6 +31,10 @@ const (
 	// the same backup therefore continue at different IDs: the first ID advances by one every millisPerID milliseconds.
 	restoreWindow = 1 << 24
 	millisPerID   = 16
+	// The gap after a start follows the same rule, with a smaller window and one ID for each millisecond. Its margin is
+	// a tenth of the window. The window is at most 1/gapShare of the remaining IDs, so restarts never exhaust them.
+	gapWindow = 500_000
+	gapShare  = 1000
 )
 
 // Assigned summarizes the schema IDs that a registry has assigned. Sum never decreases in normal operation, so a lower
@@ -54,35 +58,10 @@ type Evidence struct {
 	Assigned  []Assigned // the latest summary that each broker has recorded
 	Restore   string     // identifies the latest restore; empty if there was none
 	NowMillis int64
-	// CopiedMillis is when this broker's files were copied or unpacked from a backup, or 0.
-	CopiedMillis int64
-}
-
-// StoreCheck is what a broker knows about the owner of the object store.
-type StoreCheck struct {
-	Conflict bool // the store is newer than the metadata, or a clone also uses it
-	Failing  bool // the brokers cannot use the store
-	// PendingToken is the ownership token at the broker's start, until the brokers have checked the store.
-	PendingToken string
-	// Age is how long that check has run, and Timeout how long a registration waits for it, both in nanoseconds.
-	Age, Timeout int64
-}
-
-// Restore returns the part of Evidence.Restore that the metadata lacks. If the brokers have been unable to read the
-// object store since their start, they cannot rule out a restore. The token stays the same during such an outage, so
-// the registry skips IDs only once.
-func (c StoreCheck) Restore() string {
-	switch {
-	case c.Conflict:
-		return "/conflict"
-	case c.PendingToken != "" && (c.Failing || c.Age > c.Timeout/2):
-		return "/unchecked/" + c.PendingToken
-	}
-	return ""
-}
-
-func secondsSince2020(unixMillis int64) int32 {
-	return int32(min(max(unixMillis/1000-1_577_836_800, 0), math.MaxInt32))
+	// Started is set if the broker has started from existing data, which may be a disk snapshot. GapAtStart is the
+	// result of View.Gap when the broker first read the topic. A gap that ends later was made after that start.
+	Started    bool
+	GapAtStart int32
 }
 
 // For returns a copy of the view that uses the given formats and evidence to evaluate requests.
@@ -121,6 +100,9 @@ func (v *View) Covers(a Assigned) bool {
 // Floor returns the highest ID that the registry has skipped because it may have been lost, or 0.
 func (v *View) Floor() int32 { return v.maxID(floorEntry) }
 
+// Gap returns the end of the latest gap after a start, or 0.
+func (v *View) Gap() int32 { return v.maxID(gapEntry) }
+
 // highestIDs returns the value of the record that preserves the highest IDs.
 func (v *View) highestIDs() noopValue {
 	highest := noopValue{MaxIDs: map[string]int32{}}
@@ -130,35 +112,48 @@ func (v *View) highestIDs() noopValue {
 	return highest
 }
 
-// skipLostIDs returns the ID floor: every new ID must be higher. If the schemas topic may have lost records, it first
-// raises the floor above the IDs that those records may have had.
-func (d *decision) skipLostIDs() int32 {
-	evidence, stored := &d.view.evidence, d.view.maxID(floorEntry)
-	floor := stored
+// skipLostIDs returns the ID floor, and the ID above which the registry assigns new ones. If the schemas topic may have
+// lost records, it first raises them above the IDs that those records may have had.
+func (d *decision) skipLostIDs(assigns bool) (floor, above int32) {
+	evidence, gap := &d.view.evidence, d.view.Gap()
+	floor = d.view.Floor()
 	for _, recorded := range evidence.Assigned {
 		if !d.view.Covers(recorded) {
 			floor = max(floor, min(recorded.Highest, maxFloor))
 		}
 	}
 	restored := evidence.Restore != "" && d.view.maxID(restoreEntry+evidence.Restore) == 0
-	copied := secondsSince2020(evidence.CopiedMillis) > d.view.maxID(copyEntry)
-	if !restored && !copied && floor == stored {
-		return floor
-	}
-	highest := d.view.highestIDs()
-	if restored || copied {
-		least := int64(min(max(floor, d.view.Assigned().Highest), maxFloor)) + restoreMargin
+	if restored {
+		least := int64(min(max(floor, gap, d.view.Assigned().Highest), maxFloor)) + restoreMargin
 		floor = max(floor, int32(least+(evidence.NowMillis/millisPerID-least)&(restoreWindow-1)))
 	}
-	if restored {
-		highest.MaxIDs[restoreEntry+evidence.Restore] = 1
+	if assigns && evidence.Started && gap <= evidence.GapAtStart {
+		gap = gapEnd(max(floor, gap, d.view.Assigned().Highest), evidence.NowMillis)
 	}
-	if copied { // the current time also covers the copies of the other brokers
-		highest.MaxIDs[copyEntry] = secondsSince2020(max(evidence.NowMillis, evidence.CopiedMillis))
+	if restored || floor != d.view.Floor() || gap != d.view.Gap() {
+		highest := d.view.highestIDs()
+		if restored {
+			highest.MaxIDs[restoreEntry+evidence.Restore] = 1
+		}
+		for key, id := range map[string]int32{floorEntry: floor, gapEntry: gap} { // any order: fills a map
+			if id > 0 {
+				highest.MaxIDs[key] = id
+			}
+		}
+		d.write(recordKey{kind: keyNoop}, marshal(highest))
 	}
-	highest.MaxIDs[floorEntry] = floor
-	d.write(recordKey{kind: keyNoop}, marshal(highest))
-	return floor
+	return floor, max(floor, gap)
+}
+
+// gapEnd returns the last ID of a gap that begins after highest. The margin covers the IDs that a broker has assigned
+// without a restart since a snapshot. The time separates the starts from one snapshot.
+func gapEnd(highest int32, nowMillis int64) int32 {
+	window := min(gapWindow, (math.MaxInt32-int64(highest))/gapShare)
+	if window == 0 {
+		return highest
+	}
+	least := int64(highest) + window/10
+	return int32(least + ((nowMillis-least)%window+window)%window)
 }
 
 // requireImportableID restricts the IDs that a user who is not an administrator may import. Such a user must not

@@ -230,18 +230,38 @@ func TestUnrecordedDeletedIDsCannotBeImported(t *testing.T) {
 	}
 }
 
-func TestTheCopiesOfAllBrokersSkipIDsOnce(t *testing.T) {
-	l, previous := newLog(Options{}), int32(0)
-	for _, c := range []struct {
-		copied, now int64 // in seconds
-		skips       bool
-	}{{10, 30, true}, {20, 40, false}, {10, 50, false}, {60, 70, true}} {
-		const start = 1_800_000_000_000
-		response, _ := l.doWithEvidence(Evidence{CopiedMillis: start + 1000*c.copied, NowMillis: start + 1000*c.now},
-			registration(fmt.Sprint(c.now), fmt.Sprint(c.now)))
-		if (response.Version.ID > previous+1) != c.skips {
-			t.Errorf("%+v: ID %d follows %d", c, response.Version.ID, previous)
-		}
-		previous = response.Version.ID
+func TestBrokersThatStartTogetherLeaveOneGap(t *testing.T) {
+	l := newLog(Options{})
+	register := func(e Evidence, subject string) int32 {
+		response, _ := l.doWithEvidence(e, registration(subject, subject))
+		return response.Version.ID
+	}
+	started := Evidence{Started: true, NowMillis: 1_800_000_000_000}
+	first, second, third := register(Evidence{}, "a"), register(started, "b"), register(started, "c")
+	if first != 1 || second <= gapWindow/10 || second > 1_000_000 || third != second+1 {
+		t.Errorf("got the ID %d in a new cluster, and %d and %d after a start", first, second, third)
+	}
+	if id := register(started, ":.lost:a"); id < second {
+		t.Errorf("a context that the snapshot may lack starts at %d", id)
+	}
+	started.GapAtStart = l.View().Gap()
+	if id := register(started, "d"); id <= third+gapWindow/10 {
+		t.Errorf("after another start, ID %d follows %d", id, third)
+	}
+	l.do(Request{Kind: SetMode, Subject: "e", Mode: modeImport})
+	request := registration("e", "e")
+	request.ID, request.Access = 9, team("e")
+	if response, _ := l.doWithEvidence(started, request); response.Err != nil {
+		t.Errorf("an import into a gap fails: %v", response.Err)
+	}
+}
+
+func TestGapsNeverExhaustTheIDs(t *testing.T) {
+	highest := int32(0)
+	for start := range int64(10_000) {
+		highest = gapEnd(highest, start*86_400_007) + 1
+	}
+	if highest <= 0 || math.MaxInt32-highest < 1_000_000 {
+		t.Errorf("after 10,000 starts, the highest ID is %d", highest)
 	}
 }

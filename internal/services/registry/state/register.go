@@ -30,10 +30,11 @@ func (d *decision) register() *Error {
 	if len(history) > 0 {
 		version.Number = last(history).Number + 1
 	}
-	if floor := d.skipLostIDs(); d.view.effectiveMode(r.Subject) == modeImport {
+	imports := d.view.effectiveMode(r.Subject) == modeImport
+	if floor, above := d.skipLostIDs(!imports); imports {
 		err = d.assignImported(version, c, floor)
 	} else {
-		err = d.assignNew(version, c, floor)
+		err = d.assignNew(version, c, above)
 	}
 	if err = cmp.Or(err, d.checkCapacity(version, len(history))); err != nil {
 		return err
