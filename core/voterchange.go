@@ -2,6 +2,7 @@ package core
 
 import (
 	"odradek/core/contract"
+	"odradek/core/image"
 	"odradek/core/record"
 )
 
@@ -22,6 +23,9 @@ func (c *Core) onLeave() {
 		c.lifecycle.OnLeave()
 	}
 }
+
+// MetadataEpochs returns the epochs of the committed metadata log. The next step may change them.
+func (c *Core) MetadataEpochs() []image.EpochSpan { return c.metadata.Epochs() }
 
 // VoterIDs returns this node's current voter set. It must be called between Steps, and the caller must not modify the
 // result.

@@ -28,12 +28,15 @@ func (l *lineage) add(b *record.Batch) {
 	}
 	spans := l.Epochs[:l.spansBefore(b.BaseOffset)]
 	followsOrigin := len(spans) == 1 && l.origin() != 0
-	if n := len(spans); n == 0 || spans[n-1].Epoch != b.LeaderEpoch || followsOrigin {
+	n := len(spans)
+	// After the clock has stepped back, a new span keeps the time at which the epoch began. See image.Lineage.Mark.
+	continues := n > 0 && spans[n-1].Epoch == b.LeaderEpoch && b.BaseTimestamp >= spans[n-1].First
+	if !continues || followsOrigin {
 		spans = append(spans[max(n+1-maxEpochSpans, 0):], image.EpochSpan{Epoch: b.LeaderEpoch, From: b.BaseOffset,
 			First: b.BaseTimestamp, Last: b.BaseTimestamp})
 	}
 	s := &spans[len(spans)-1]
-	s.First, s.Last = min(s.First, b.BaseTimestamp), max(s.Last, b.BaseTimestamp, b.MaxTimestamp)
+	s.Last = max(s.Last, b.BaseTimestamp, b.MaxTimestamp)
 	l.Epochs = spans
 }
 
@@ -94,4 +97,12 @@ func (l *lineage) origin() record.UnixMillis {
 // beganBefore reports whether the oldest known batch of the log is earlier than a time.
 func (l *lineage) beganBefore(t record.UnixMillis) bool {
 	return len(l.Epochs) > 0 && l.Epochs[0].First > 0 && l.Epochs[0].First < t
+}
+
+// Epochs returns the spans of the committed log. The next step may change them.
+func (l *Log) Epochs() []image.EpochSpan {
+	if l.Committed == nil {
+		return nil
+	}
+	return l.stale.lineage.Epochs[:l.stale.lineage.spansBefore(l.Committed.Offset()+1)]
 }

@@ -49,7 +49,7 @@ func (s *session) config() writer.Config {
 		Table: w.Name, Topic: w.topic, Log: s, Partitioning: w.Partitioning,
 		Maintenance: w.cfg.Maintenance && !w.Unmaintained, RetentionMs: w.RetentionMs,
 		SnapshotRetentionMs: w.cfg.SnapshotRetentionMs, Limits: limitsFor(w.broker.MemoryBudget().Tables),
-		Now: w.nowMs, Random: rand.Uint64, ExpiryPaused: w.broker.ExpiryPaused}
+		Now: w.nowMs, Random: rand.Uint64, ExpiryPaused: w.broker.ExpiryPaused, History: w.broker.History}
 	c.Files = c.Files.Through(func(store object.Creator) object.Creator { return yieldingStore{store, s} })
 	if w.lake.REST != nil {
 		c.Browser, c.FlatMetadata = yieldingBrowser{w.lake.REST, s}, true

@@ -46,6 +46,10 @@ func (v *view) commit(ctx context.Context, u update) error {
 		return err
 	}
 	u.progress.Sequence, u.progress.SnapshotID, u.progress.LatestOnly = s.Sequence, s.ID, v.latestOnly
+	if v.History != nil {
+		lineage, at := v.History()
+		u.progress.Metadata = lineage.Mark(at)
+	}
 	s.Summary = manifests.summary()
 	s.Summary["operation"], s.Summary[ProgressKey] = u.operation, u.progress.encode()
 	change := table.Change{Time: s.Time, Schema: u.schema, LastColumnID: u.lastColumnID, Snapshot: s,

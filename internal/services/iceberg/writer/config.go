@@ -6,6 +6,7 @@ package writer
 import (
 	"cmp"
 
+	"odradek/core/image"
 	"odradek/internal/services/iceberg/rows"
 	"odradek/internal/services/iceberg/table"
 )
@@ -38,6 +39,9 @@ type Config struct {
 	Limits Limits
 	// ExpiryPaused reports whether Now may be wrong, so that nothing must be deleted by its age. It may be nil.
 	ExpiryPaused func() bool
+	// History returns the lineage and the position of the committed metadata. They must be at least as new as the
+	// latest result of Log.Describe. It may be nil.
+	History func() (*image.Lineage, image.At)
 }
 
 // Limits bounds the work and the memory of one table. A zero field selects its default.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"odradek/core/image"
 	"odradek/internal/services/iceberg/rows"
 	"odradek/internal/services/iceberg/table"
 )
@@ -42,8 +43,10 @@ type Progress struct {
 	// rows. Its elements are never modified.
 	EditedBelow []int64 `json:"editedBelow,omitempty"`
 	// LatestOnly is set if the catalog shows only the latest snapshot.
-	LatestOnly bool    `json:"latestOnly,omitempty"`
-	Partitions Cursors `json:"partitions"`
+	LatestOnly bool `json:"latestOnly,omitempty"`
+	// Metadata is the position of the cluster's metadata log at the commit. Earlier releases omit it.
+	Metadata   image.Mark `json:"metadata,omitzero"`
+	Partitions Cursors    `json:"partitions"`
 }
 
 // Cursor is the progress of one partition.

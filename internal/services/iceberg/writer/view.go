@@ -152,10 +152,25 @@ func (v *view) check(ctx context.Context, selected func(partition int32) bool) e
 	if err == nil {
 		err = v.checkRecords(ctx, selected)
 	}
+	if err == nil {
+		err = v.checkHistory()
+	}
 	if stop, ok := errors.AsType[*stopError](err); ok { // retention may already have followed another writer's commit
 		return cmp.Or[error](v.checkCurrent(ctx), stop)
 	}
 	return err
+}
+
+// checkHistory detects a restore or a clone even if the records that differ are deleted, or do not exist yet.
+func (v *view) checkHistory() error {
+	if v.History == nil || !v.continues() {
+		return nil
+	}
+	if lineage, at := v.History(); lineage.Lacks(v.stored.Metadata, at.Offset+1) {
+		return v.stop("this cluster's metadata lacks offset %d, at which the table was last written, so the cluster "+
+			"was restored or cloned", v.stored.Metadata.End-1)
+	}
+	return nil
 }
 
 // checkCurrent returns table.ErrConflict if the table has another current snapshot by now.
