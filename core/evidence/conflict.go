@@ -2,6 +2,10 @@ package evidence
 
 import "strings"
 
+// ConsentFile is in the root of the metadata directory from the end of a recovery with --accept-data-loss until the
+// next start without that flag.
+const ConsentFile = "odradek-loss-accepted"
+
 // ConflictFile is in the root of the metadata directory while the node's metadata log contradicts
 // the cluster. Its first line is a Conflict; the rest explains it to the operator.
 const ConflictFile = "odradek-metadata-conflict"

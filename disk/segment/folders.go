@@ -36,7 +36,7 @@ var checkpointFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPoi
 
 // smallFiles are the other files at the root that are replaced as a whole.
 var smallFiles = []string{contract.CleanMark, formats.StreamsFile, evidence.HistoryFile, evidence.ConflictFile,
-	IdentityCopy, doubt.File}
+	evidence.ConsentFile, IdentityCopy, doubt.File}
 
 // marks are what the checkpoint files of a directory say, by folder.
 type marks struct {

@@ -41,7 +41,8 @@ func (f *quorumFlags) add(cmd *cobra.Command) {
 		"with empty log directories after a disk loss: do not vote until the metadata is copied")
 	flags.BoolVar(&f.leave, "leave-quorum", false, "remove this controller from the quorum during graceful shutdown")
 	flags.BoolVar(&f.acceptLoss, "accept-data-loss", false,
-		"after a restore or a disk loss: vote, lead and truncate even if that loses committed data")
+		"after a restore or a disk loss: vote, lead and truncate even if that loses committed data; once the node has "+
+			"recovered, further starts ignore the flag")
 	flags.BoolVar(&f.discard, "discard-metadata", false,
 		"after a metadata-conflict log event: set this node's metadata log aside and copy the cluster's metadata")
 }

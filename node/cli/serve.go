@@ -56,7 +56,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.data, "data", "odradek-data", "data directory, if log.dirs is not set")
 	cmd.Flags().StringVar(&f.config, "config", "", "path of a server.properties file in Kafka's format")
 	cmd.Flags().StringVar(&f.cluster, "cluster-id", "",
-		"cluster ID for empty log directories; all nodes of a cluster need the same ID (default: $CLUSTER_ID)")
+		"cluster ID, which must be the same on all nodes and match the log directories (default: $CLUSTER_ID)")
 	cmd.Flags().StringArrayVar(&f.users, "add-scram", nil, "initial SCRAM user of a new cluster, as "+
 		"SCRAM-SHA-512=[name=admin,password=…]; you can also list users in the file named by $ODRADEK_ADD_SCRAM_FILE")
 	cmd.Flags().StringArrayVar(&f.set, "set", nil, "set a broker property, as key=value (repeatable)")

@@ -39,20 +39,18 @@ var nodeEvents = []Event{
 		Description: "another process listens on [::1]:9092, so clients that connect to localhost may reach that " +
 			"process instead of this node",
 		Action: "Stop the other process and restart the node, or connect your clients to `127.0.0.1:9092`."},
-	{Msg: "CLUSTER_ID is not the cluster of these directories, and is passed over", Level: slog.LevelWarn,
-		Fields: "given directories",
-		Description: "the configured cluster ID differs from the one stored in the log directories; the stored ID " +
-			"applies",
-		Action: "Correct `CLUSTER_ID` or `--cluster-id`, or check that `log.dirs` points to the right data."},
-	{Msg: "this node is a cluster of its own", Level: slog.LevelWarn, Fields: "reason",
-		Description: "this node's data belongs to a single-node cluster, so it does not join the configured " +
-			"controllers",
-		Action: "To join the cluster of the configured controllers, start the node with empty log directories."},
 	{Msg: "--accept-data-loss is set: this node votes, leads and truncates even if that loses committed data",
 		Level: slog.LevelWarn, Fields: "hint",
 		Description: "the checks that stop a node with outdated data from overwriting newer data are disabled until " +
 			"the next restart",
 		Action: "Remove `--accept-data-loss` once the cluster has recovered."},
+	{Msg: "--accept-data-loss is ignored: this node has already recovered with it",
+		Level: slog.LevelWarn, Fields: "hint",
+		Description: "the flag applies to one recovery, and is still set from the previous one",
+		Action:      "Remove the flag. To accept another loss, delete the file that the `hint` field names."},
+	{Msg: "--accept-data-loss will also apply to the next start", Level: slog.LevelWarn, Fields: "reason",
+		Description: "the node could not record that it has recovered with the flag",
+		Action:      "Remove the flag, and check the disk."},
 	{Msg: "retention and compaction are paused, because restored metadata may have outdated topic settings",
 		Level: slog.LevelWarn, Fields: "hint",
 		Description: "the broker runs with --discard-metadata",

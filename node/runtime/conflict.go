@@ -15,6 +15,39 @@ import (
 // errLogCorrupt ends the first attempt of Start.
 var errLogCorrupt = errors.New("the metadata log is corrupt")
 
+// limitConsent removes --accept-data-loss if it is left over from a completed recovery, so that it cannot accept a
+// later loss that the operator has never seen. A start without the flag makes it effective again.
+func (n *Node) limitConsent(given *Quorum) error {
+	d := n.dirs[contract.MetadataDir]
+	dir := segment.OpenDir(d.fs, contract.MetadataDir)
+	used, err := dir.ReadOptional(evidence.ConsentFile)
+	if err != nil || used == nil {
+		return err
+	}
+	if !given.AcceptsLoss {
+		return dir.WriteSlot(contract.Store{Slot: consentSlot, Remove: true})
+	}
+	given.AcceptsLoss = false
+	n.log.Warn("--accept-data-loss is ignored: this node has already recovered with it",
+		"hint", "remove the flag; to accept another loss, delete "+filepath.Join(d.path, evidence.ConsentFile))
+	return nil
+}
+
+var consentSlot = contract.Slot{Dir: contract.MetadataDir, Name: evidence.ConsentFile}
+
+// useUpConsent is called when the node is ready. Until then, a restart continues the same recovery.
+func (n *Node) useUpConsent(given *Quorum) {
+	if !given.AcceptsLoss {
+		return
+	}
+	d := n.dirs[contract.MetadataDir]
+	text := "This node has recovered with --accept-data-loss, and ignores that flag while this file exists.\n"
+	store := contract.Store{Slot: consentSlot, Bytes: []byte(text)}
+	if err := segment.OpenDir(d.fs, contract.MetadataDir).WriteSlot(store); err != nil {
+		n.log.Warn("--accept-data-loss will also apply to the next start", "reason", err.Error())
+	}
+}
+
 // resolveConflict reads the file in which the node records that its metadata log conflicts with the cluster's, and
 // implements --discard-metadata. Without --accept-data-loss, that flag takes effect only if the node has no quorum
 // state or has recorded a conflict.

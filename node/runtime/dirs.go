@@ -76,6 +76,9 @@ func (n *Node) claimDirs(given *Quorum, boot *contract.Boot, firstStart bool) er
 	if err := n.eachDir(func(d *logDir) error { return n.claim(d, boot, given) }); err != nil {
 		return err
 	}
+	if err := n.limitConsent(given); err != nil {
+		return n.dirs[0].wrong(err)
+	}
 	if err := n.resolveConflict(given, boot); err != nil {
 		return n.dirs[0].wrong(err)
 	}
@@ -100,8 +103,8 @@ func (n *Node) nameCluster(boot *contract.Boot, given string) error {
 	case boot.ClusterID == "":
 		boot.ClusterID = newUUID().String()
 	case given != "" && given != boot.ClusterID:
-		n.log.Warn("CLUSTER_ID is not the cluster of these directories, and is passed over", "given", given,
-			"directories", boot.ClusterID)
+		return fmt.Errorf("the log directories belong to the cluster %s, but CLUSTER_ID or --cluster-id is %s; "+
+			"correct or remove that setting, or point log.dirs to the data of the other cluster", boot.ClusterID, given)
 	}
 	return nil
 }

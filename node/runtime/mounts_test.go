@@ -118,7 +118,7 @@ func TestNewClusterIsLogged(t *testing.T) {
 		!strings.Contains(output[0], "orders test/1=") {
 		t.Errorf("the node logged %q", output)
 	}
-	if output := logs.with("CLUSTER_ID is not"); len(output) != 0 {
-		t.Errorf("the node does not recognize its own cluster ID: %q", output)
+	if err := start("other"); err == nil || !strings.Contains(err.Error(), "belong to the cluster orders test/1=") {
+		t.Errorf("a start with another cluster ID: %v", err)
 	}
 }

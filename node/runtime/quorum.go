@@ -15,8 +15,8 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Quorum holds the command-line options for how a node takes part in the metadata quorum. Leaves, AcceptsLoss and
-// Discards apply at every start. The others apply only to new log directories.
+// Quorum holds the command-line options for how a node takes part in the metadata quorum. Leaves and Discards apply
+// at every start, and AcceptsLoss to one recovery. The others apply only to new log directories.
 type Quorum struct {
 	Standalone bool          // start a dynamic quorum as its first voter
 	First      bool          // like Standalone, unless a bootstrap server reports an existing quorum
@@ -36,9 +36,8 @@ func (n *Node) planQuorum(given *Quorum, entries []config.Entry, boot *contract.
 	boot.Quorum = contract.QuorumStart{Joins: len(others) > 0 || len(given.Initial) > 1,
 		Founds: given.First || given.Standalone, Standalone: given.Standalone, Leaves: given.Leaves}
 	boot.Quorum.Joins = boot.Quorum.Joins || given.Joins && n.cfg.Controller && !n.cfg.Quorum.Static
-	n.others = others
 	if boot.ClusterID != "" {
-		return nil
+		return n.checkSingleNodeData(others)
 	}
 	switch static := n.cfg.Quorum.Static; {
 	case static && (given.Standalone || given.First || given.Initial != nil):
@@ -55,6 +54,22 @@ func (n *Node) planQuorum(given *Quorum, entries []config.Entry, boot *contract.
 			"CONTROLLER://HOST:9093 to listeners, and its name to controller.listener.names")
 	}
 	return nil
+}
+
+// checkSingleNodeData rejects the directory of a single-node cluster if the configuration lists other controllers. The
+// node would elect itself, and serve its own topics apart from their quorum.
+func (n *Node) checkSingleNodeData(others []string) error {
+	d := n.dirs[contract.MetadataDir]
+	// Recovery reports a file that is unreadable or corrupt.
+	text, _ := segment.OpenDir(d.fs, contract.MetadataDir).ReadSlot(contract.QuorumStateSlot.Name)
+	state, _ := image.ParseQuorumState(text)
+	if len(others) == 0 || !slices.Equal(state.Voters, []record.NodeID{n.cfg.NodeID}) {
+		return nil
+	}
+	return fmt.Errorf("%s belongs to a single-node cluster, but controller.quorum.bootstrap.servers lists other "+
+		"controllers (%s). To join them, start with empty log directories. To grow this cluster, remove them from "+
+		"the list until you have run odradek cluster features upgrade kraft.version=1", d.path,
+		strings.Join(others, ", "))
 }
 
 // startsCluster reports whether a new node starts a cluster on its own.
@@ -83,13 +98,6 @@ func (n *Node) readQuorum(dir *segment.Dir, boot *contract.Boot) (err error) {
 	boot.QuorumState, err = dir.ReadSlot(contract.QuorumStateSlot.Name)
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return err
-	}
-	if s, _ := image.ParseQuorumState(boot.QuorumState); len(n.others) > 0 &&
-		slices.Equal(s.Voters, []record.NodeID{n.cfg.NodeID}) {
-		n.log.Warn("this node is a cluster of its own", "reason", fmt.Sprintf("controller.quorum.bootstrap.servers "+
-			"lists other controllers (%s), but the log directory belongs to a static quorum with this node as its "+
-			"only voter",
-			strings.Join(n.others, ", ")))
 	}
 	_, err = dir.ReadSlot(contract.ReplacesSlot.Name)
 	if boot.Quorum.Replaces = err == nil; errors.Is(err, vfs.ErrNotExist) {
