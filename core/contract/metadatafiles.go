@@ -24,7 +24,10 @@ type QuorumStart struct {
 	Joins bool
 	// Founds lets a node with an empty log create a new quorum even if Joins is set, unless a bootstrap server reports
 	// an existing quorum.
-	Founds   bool
+	Founds bool
+	// AwaitsAll lets a node with an empty log lead only after all configured controllers have reported empty logs.
+	AwaitsAll bool
+
 	Replaces bool // ReplacesSlot exists
 	Leaves   bool // Leave first removes the node from the voters
 

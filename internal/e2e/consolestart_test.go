@@ -49,6 +49,7 @@ func TestConsoleWhileNodesStart(t *testing.T) {
 	h.must(p.Until(ctx, `document.title.startsWith("(!)")`))
 	h.awaitText("waiting for a majority of the controllers")
 	run(1)
+	run(2)
 	h.awaitText("Brokers")
-	h.must(p.Until(ctx, "document.querySelectorAll('main table a').length == 2")) // both brokers
+	h.must(p.Until(ctx, "document.querySelectorAll('main table a').length == 3")) // all brokers
 }

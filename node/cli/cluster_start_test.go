@@ -80,7 +80,8 @@ func TestClusterStart(t *testing.T) {
 func TestClusterResumes(t *testing.T) {
 	t.Setenv(actAs, "node")
 	data := t.TempDir()
-	if _, err := planFor(data, 3); err != nil {
+	end, _, _ := localCluster(t, data)
+	if err := end(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := runCommand(t, clusterStop(), "--data", data); err == nil || !strings.Contains(err.Error(),

@@ -35,8 +35,8 @@ func (f *quorumFlags) add(cmd *cobra.Command) {
 	flags.BoolVar(&f.joins, "no-initial-controllers", false,
 		"with empty log directories: join an existing quorum, and never start a new one")
 	flags.StringVar(&f.first, "first-voter", "",
-		"with empty log directories: ID of the node that starts the quorum, unless a bootstrap server reports an "+
-			"existing quorum")
+		"with empty log directories: ID of the node that starts the quorum once all bootstrap servers have reported "+
+			"that they are empty too")
 	flags.BoolVar(&f.replace, "replace", false,
 		"with empty log directories after a disk loss: do not vote until the metadata is copied")
 	flags.BoolVar(&f.leave, "leave-quorum", false, "remove this controller from the quorum during graceful shutdown")

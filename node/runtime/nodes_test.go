@@ -26,6 +26,8 @@ import (
 
 // nodes are several nodes of one cluster in this process: all are brokers and voters, each with a disk of its own and real sockets.
 type nodes struct {
+	formsWithMajority bool // the first start does not wait for all voters
+
 	t       *testing.T
 	disks   []*powerDisk
 	logs    []*logLines
@@ -95,7 +97,7 @@ func (c *nodes) startWithin(ctx context.Context, i int) error {
 			o.Config = append(o.Config, contract.KeyValue{Key: key, Value: value})
 		}
 	}
-	o.Surroundings.Ahead = c.ahead[i]
+	o.Surroundings.Ahead, o.Quorum.AcceptsLoss = c.ahead[i], c.formsWithMajority
 	if c.starting != nil {
 		o.Starting = func(waits func() string) { c.starting <- waits }
 	}
@@ -288,6 +290,7 @@ func TestSilentVoter(t *testing.T) {
 					}()
 				}
 			}()
+			c.formsWithMajority = true
 			c.startAll(0, 1)
 			if leader, _, err := c.quorum(0); err != nil || leader > 2 {
 				t.Errorf("leader %d: %v", leader, err)
@@ -465,7 +468,9 @@ func TestCannotJoin(t *testing.T) {
 	for _, voters := range []int{2, 3} { // the third one is a broker alone, or a controller, too
 		c := newNodes(t, 3)
 		c.voters, c.cluster = voters, map[int]string{2: other}
+		c.formsWithMajority = voters == 3
 		c.startAll(0, 1)
+		c.formsWithMajority = false
 		ctx, cancel := context.WithCancel(context.Background())
 		done := make(chan error, 1)
 		go func() { done <- c.startWithin(ctx, 2) }()
@@ -506,7 +511,7 @@ func TestWaitsForOthers(t *testing.T) {
 	waits := <-c.starting
 	eventually(t, "word of the others", func() bool {
 		return waits() == "the node is starting: waiting for a majority of the controllers; controllers 2 and 3 do "+
-			"not respond"
+			"not respond; a new cluster needs all of its controllers"
 	})
 	cancel()
 	if err := <-done; err == nil {

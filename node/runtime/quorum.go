@@ -34,7 +34,7 @@ type Quorum struct {
 func (n *Node) planQuorum(given *Quorum, entries []config.Entry, boot *contract.Boot) error {
 	others := n.cfg.OtherControllers(entries, isThisHost)
 	boot.Quorum = contract.QuorumStart{Joins: len(others) > 0 || len(given.Initial) > 1,
-		Founds: given.First || given.Standalone, Standalone: given.Standalone, Leaves: given.Leaves}
+		Founds: given.First || given.Standalone, Standalone: given.Standalone, Leaves: given.Leaves, AwaitsAll: true}
 	boot.Quorum.Joins = boot.Quorum.Joins || given.Joins && n.cfg.Controller && !n.cfg.Quorum.Static
 	if boot.ClusterID != "" {
 		return n.checkSingleNodeData(others)

@@ -25,5 +25,9 @@ func (n *Node) startupStatus() string {
 			unreachable = append(unreachable, int32(p.Node))
 		}
 	}
-	return trouble.Waits(unreachable, len(voters))
+	status := trouble.Waits(unreachable, len(voters))
+	if len(unreachable) > 0 && n.startedEmpty && n.Image().Offset() < 0 {
+		status += "; a new cluster needs all of its controllers"
+	}
+	return status
 }

@@ -291,5 +291,8 @@ func (j *Joining) majorityRemedy() string {
 		remedy += fmt.Sprintf(", not counting this node: voter %d has directory ID %v, which differs from this node's "+
 			"directory ID", j.Self, voters[i].DirectoryID)
 	}
+	if q.Ends.Log == 0 {
+		remedy += "; the first start of a cluster needs all of them"
+	}
 	return remedy
 }

@@ -23,8 +23,8 @@ func (l *Log) quorumConfig(b *contract.Boot) quorum.Config {
 		ClusterID:  l.ClusterID, Listener: l.Config.ControllersListener(), AutoJoin: given.AutoJoin,
 		Replaces: b.Quorum.Replaces && !b.Quorum.AcceptsLoss, Addresses: map[record.NodeID]quorum.Address{},
 		ElectionMs: given.ElectionMs, FetchMs: given.FetchMs, BackoffMs: given.BackoffMs, RetryMs: given.RetryMs,
-		MaxBytes: given.FetchMaxBytes,
-		Limits:   stream.RollLimits{Bytes: l.Config.Metadata.SegmentBytes, Ms: l.Config.Metadata.SegmentMs}}
+		MaxBytes: given.FetchMaxBytes, AwaitsAll: b.Quorum.AwaitsAll && !b.Quorum.AcceptsLoss,
+		Limits: stream.RollLimits{Bytes: l.Config.Metadata.SegmentBytes, Ms: l.Config.Metadata.SegmentMs}}
 	for _, e := range l.Config.ControllerEndpoints() {
 		cfg.Endpoints = append(cfg.Endpoints, image.VoterEndpoint{Name: e.Name, Host: e.Host, Port: uint16(e.Port)})
 	}

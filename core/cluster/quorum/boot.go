@@ -108,18 +108,30 @@ func (q *Quorum) createQuorum() {
 }
 
 // maybeCreateQuorum creates a quorum once each bootstrap server has been queried twice, enough time has passed, and no
-// server has reported an epoch.
+// server has reported an epoch. With AwaitsAll, each server must also have responded.
 func (q *Quorum) maybeCreateQuorum(now int64, f *Facts) {
 	if q.cfg.Founds != CreateIfNoneFound || !q.loaded || q.epoch > 0 || !q.empty() || q.voter || q.stopping ||
 		q.foreign {
 		return
 	}
 	_, servers := q.discoveryTargets()
+	isSilent := func(c Call) bool { return !slices.Contains(q.emptyServers, c.At) }
+	if q.cfg.AwaitsAll && !q.cfg.AsksOnce && slices.ContainsFunc(servers, isSilent) {
+		return
+	}
 	askedAll := q.cfg.AsksOnce && q.asked >= len(servers) && !q.pull.busy
 	if len(servers) == 0 || askedAll ||
 		q.asked > 2*len(servers) && now-q.booted >= discoveryTimeouts*q.cfg.FetchMs*1_000_000 {
 		q.createQuorum()
 		q.leadAsSoleVoter(now, f)
+	}
+}
+
+// noteEmptyServer is called for a response of a bootstrap server, before the epoch that it reports takes effect. An
+// epoch above 0 rules out a new quorum by itself.
+func (q *Quorum) noteEmptyServer(at Address) {
+	if q.epoch == 0 && !slices.Contains(q.emptyServers, at) {
+		q.emptyServers = append(q.emptyServers, at)
 	}
 }
 

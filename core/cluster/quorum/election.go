@@ -291,7 +291,7 @@ func (q *Quorum) onVote(now int64, from record.NodeID, req *kmsg.VoteRequest, re
 func (q *Quorum) tally(now int64, f *Facts) {
 	switch {
 	case len(q.granted) >= q.majority() && q.role == Prospective:
-		if !q.mustDelayCandidacy(now) {
+		if q.hasPreVotes() && !q.mustDelayCandidacy(now) {
 			q.becomeCandidate(now, f)
 		}
 	case len(q.granted) >= q.majority():

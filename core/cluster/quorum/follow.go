@@ -105,6 +105,9 @@ func (q *Quorum) onFetched(now int64, call Call, req *kmsg.FetchRequest, resp km
 	r, ok := resp.(*kmsg.FetchResponse)
 	q.foreign = q.foreign || ok && errcode.Code(r.ErrorCode) == errcode.InconsistentClusterID
 	ok = ok && errcode.Code(r.ErrorCode) == errcode.None && len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1
+	if ok && server {
+		q.noteEmptyServer(call.At)
+	}
 	if ok && q.observeFetched(now, call, r, f) || !counts {
 		return
 	}

@@ -35,6 +35,7 @@ type Config struct {
 	Endpoints  []image.VoterEndpoint     // of this node's controller
 	Founds     Founding
 	AsksOnce   bool // CreateIfNoneFound asks each bootstrap server once, and does not wait for it
+	AwaitsAll  bool // a new quorum forms only if all voters, or all bootstrap servers, are empty
 	AutoJoin   bool // controller.quorum.auto.join.enable
 	Replaces   bool // the disk stands in for a lost one, and has never caught up
 	Copies     bool // its log was discarded: it must not lead while the log is empty
@@ -105,8 +106,10 @@ type Quorum struct {
 	booted   int64
 	member   membership
 
-	restart    restartDelay
-	epochCheck epochCheck
+	restart      restartDelay
+	epochCheck   epochCheck
+	emptyServers []Address // the bootstrap servers that have responded while no epoch was known
+
 	foreign    bool // a bootstrap server belongs to a cluster with another id
 	distrusted bool // it abstains in a dynamic quorum, too: see MarkDiskOutdated
 

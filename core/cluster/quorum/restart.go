@@ -29,9 +29,18 @@ func (q *Quorum) mustDelayCandidacy(now int64) bool {
 	return q.inRestartDelay(now) && (q.restart.pending > 0 || len(q.rejected) > 0)
 }
 
+// hasPreVotes reports whether enough voters have granted their pre-votes. Wiped disks look like a first start, and an
+// absent voter may have the cluster's log. An empty voter therefore needs all pre-votes, which only empty voters grant.
+func (q *Quorum) hasPreVotes() bool {
+	if q.cfg.AwaitsAll && q.Ends.Log == 0 {
+		return len(q.granted) == len(q.set().ids)
+	}
+	return len(q.granted) >= q.majority()
+}
+
 // wonPreVote reports whether this node has a majority of pre-votes and no reason to delay its candidacy.
 func (q *Quorum) wonPreVote(now int64) bool {
-	return q.role == Prospective && len(q.granted) >= q.majority() && !q.stopping && q.mayBeCandidate() && !q.cutting &&
+	return q.role == Prospective && q.hasPreVotes() && !q.stopping && q.mayBeCandidate() && !q.cutting &&
 		(len(q.rejected) == 0 || !q.inRestartDelay(now))
 }
 

@@ -37,7 +37,7 @@ var disasters = []struct {
 	{"retired voter", dynamicQuorum, retiredVoter},
 	{"lost static quorum", staticQuorum, lostQuorum},
 	{"lost dynamic quorum", dynamicQuorum, lostQuorum},
-	{"wiped majority", staticQuorum, wipedMajority},
+	{"restored majority", staticQuorum, restoredMajority},
 	{"restored controller", twoBrokers, restoredController},
 	{"corrupt metadata", twoBrokers, corruptMetadata},
 	{"restored broker", twoBrokers, restoredBroker},
@@ -164,21 +164,25 @@ func lostQuorum(g *guide) []string {
 	return earlyValues
 }
 
-func wipedMajority(g *guide) []string {
+func restoredMajority(g *guide) []string {
 	g.withOrders(3, 2, 1)
-	g.destroy(1, 2)
-	g.kill(3)
+	copies := restoreCase{source: "backup"}.takeTwoCopies(g.cluster)
+	g.nodes[3].awaitISR("orders", 1, 2, 3)
+	g.addTopicAndRecords(3, 2, 1)
+	g.kill(1, 2, 3)
+	g.nodes[1].restore(copies[0])
+	g.nodes[2].restore(copies[1])
 	g.start(1, 2)
 	g.each([]int{1, 2}, (*node).awaitServing)
 	g.start(3)
 	g.follow("no-controller/examine")
 	g.byHand["stop all restored"] = func() { g.kill(1, 2) }
 	exited := 1
-	eventually(g.t, "a wiped controller exits", func() bool { exited = 3 - exited; return !g.nodes[exited].Running() })
+	eventually(g.t, "a restored node exits", func() bool { exited = 3 - exited; return !g.nodes[exited].Running() })
 	g.follow(fmt.Sprint(exited, ":metadata-outdated/copy"))
 	g.electIfOffline()
 	g.follow("deletions-paused/resume")
-	return earlyValues
+	return allValues
 }
 
 func restoredController(g *guide) []string {

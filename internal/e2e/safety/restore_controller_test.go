@@ -128,7 +128,11 @@ func TestMajorityRestored(t *testing.T) {
 			c.nodes[1].restore(copies[0])
 			c.nodes[2].restore(copies[1])
 			if c.start(1, 2); r.startsFirst {
-				c.each([]int{1, 2}, (*node).awaitServing)
+				if r.source == "wiped" { // they form no cluster of their own
+					c.nodes[1].awaitLog("cannot-join")
+				} else {
+					c.each([]int{1, 2}, (*node).awaitServing)
+				}
 				c.start(3)
 			}
 			c.recoverMajority(1, 2)
