@@ -12,10 +12,11 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
 	"odradek/core/contract"
+	"odradek/core/controller"
 	"odradek/core/errcode"
+	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/internal/testkit/need"
-	"odradek/sim/scenario"
 )
 
 func (c *cluster) endOffset(topic string) int64 {
@@ -89,6 +90,33 @@ func TestProducersStaySeparateWithoutTheFeature(t *testing.T) {
 	equal(t, "the end offset", b.endOffset("t"), 2)
 }
 
+// bootstrapFile returns a bootstrap.checkpoint, which holds the first metadata records of a cluster.
+func (c *cluster) bootstrapFile(records ...image.Record) (file []byte) {
+	next := record.Offset(0)
+	add := func(attributes record.Attributes, key, value []byte, err error) {
+		c.check(err)
+		var builder record.Builder
+		spec := record.PlainSpec(attributes)
+		spec.BaseOffset, spec.LeaderEpoch = next, 0
+		builder.Reset(spec)
+		builder.Append(0, key, value, nil)
+		batch, err := builder.Build(nil)
+		c.check(err)
+		next, file = batch.NextOffset(), append(file, batch.Data...)
+	}
+	addControl := func(control image.Control) {
+		value, err := image.AppendControl(nil, control)
+		add(record.AttrControl, record.AppendControlKey(nil, control.ControlType()), value, err)
+	}
+	addControl(&image.SnapshotHeader{})
+	for _, r := range records {
+		value, err := image.AppendRecord(nil, r, image.VersionFor(r, controller.MetadataVersion))
+		add(0, nil, value, err)
+	}
+	addControl(&image.SnapshotFooter{})
+	return file
+}
+
 // A cluster that has assigned producer IDs from 0, as Kafka does, marks exactly the partitions that have one of
 // them, even if that producer has been idle for long.
 func TestOnlyASharedProducerIDNeedsAMarker(t *testing.T) {
@@ -97,8 +125,9 @@ func TestOnlyASharedProducerIDNeedsAMarker(t *testing.T) {
 		"producer.id.expiration.check.interval.ms=20")
 	b.stop(1)
 	const early = 7
-	firstRecords, err := (&scenario.LongLife{NextProducer: 1000}).Snapshot()
-	b.check(err)
+	firstRecords := b.bootstrapFile(
+		&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: controller.MetadataVersion},
+		&image.ProducerIDsRecord{BrokerID: 1, NextProducerID: 1000})
 	dir := b.nodes.Node(1).Dir()
 	identity, err := os.ReadFile(filepath.Join(dir, "meta.properties"))
 	b.check(errors.Join(err, os.RemoveAll(dir), os.Mkdir(dir, 0o700)))
