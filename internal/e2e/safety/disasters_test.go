@@ -175,11 +175,10 @@ func restoredMajority(g *guide) []string {
 	g.start(1, 2)
 	g.each([]int{1, 2}, (*node).awaitServing)
 	g.start(3)
-	g.follow("no-controller/examine")
-	g.byHand["stop all restored"] = func() { g.kill(1, 2) }
 	exited := 1
 	eventually(g.t, "a restored node exits", func() bool { exited = 3 - exited; return !g.nodes[exited].Running() })
-	g.follow(fmt.Sprint(exited, ":metadata-outdated/copy"))
+	g.kill(1, 2) // the other one may exit too
+	g.follow("unreachable/examine", fmt.Sprint(exited, ":metadata-outdated/copy"))
 	g.electIfOffline()
 	g.follow("deletions-paused/resume")
 	return allValues
