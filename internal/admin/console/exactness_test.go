@@ -206,7 +206,7 @@ func TestSchemaChangesAndOutages(t *testing.T) {
 	p = openConsole(t, options)
 	p.download("records-orders-partial.jsonl", "topic", "orders", "filter", "$.id = 7", "download", "jsonl")
 	p.download("records-orders.jsonl", "topic", "orders", "download", "jsonl")
-	p.wantText(p.get("/messages", "topic", "orders"), "includes the records of aborted and open transactions")
+	p.wantText(p.get("/messages", "topic", "orders"), "omits the records of aborted and open transactions")
 	p.wantText(p.post(http.StatusBadGateway, "/schema/register", check(p, "new", "cannot read the level")...),
 		"may have been registered")
 	p.wantText(p.post(http.StatusBadGateway, "/schema/config", "subject", "s", "level", "FULL"),
