@@ -37,7 +37,7 @@ func (c *Core) HandsOver() bool { return c.ctl.sessions.HandsOver() }
 // DropsLagging reports whether the controller has asked this broker to give up the followers that delay its handover.
 func (c *Core) DropsLagging() bool { return c.lifecycle.DropsLagging() }
 
-// Postponed counts the requests that this node has sent back, because a leader was preparing its handover.
+// Postponed counts the requests that this node has sent back, because they had to wait for a broker.
 func (c *Core) Postponed() int { return c.postponed }
 
 // Demoted returns the demotions that this node enforces as the active controller, or nil.

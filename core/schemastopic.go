@@ -24,7 +24,8 @@ func (c *Core) withSchemasDefaults(req *kmsg.CreateTopicsRequest) *kmsg.CreateTo
 		t.NumPartitions = 1
 	}
 	if len(t.ReplicaAssignment) == 0 && t.ReplicationFactor == -1 {
-		t.ReplicationFactor = c.shards.CreateCoordinators(config.GroupsTopic).Topics[0].ReplicationFactor
+		groups := &c.shards.CreateCoordinators(config.GroupsTopic).Topics[0]
+		t.ReplicationFactor, t.UnknownTags = groups.ReplicationFactor, groups.UnknownTags
 	}
 	t.Configs = slices.Clone(t.Configs)
 	for _, e := range config.SchemasTopicConfigs() {

@@ -1,8 +1,10 @@
 package core
 
 import (
+	"odradek/core/config"
 	"odradek/core/env"
 	"odradek/core/replica"
+	"odradek/core/roles/shards"
 )
 
 // Trouble lists the conditions that degrade a running node. The zero value means that the node is healthy.
@@ -22,6 +24,8 @@ type Trouble struct {
 
 	GroupsFull    bool   // the share of memory for groups and offsets is used up
 	RejectsGroups string // describes a client whose new groups are rejected, if there is one
+
+	MissingTopics [len(config.Coordinators)]shards.MissingTopic // see shards.Host.MissingTopics
 }
 
 // Trouble returns the current problems of this node. It must be called between Steps.
@@ -35,6 +39,7 @@ func (c *Core) Trouble() Trouble {
 		t.Fenced, t.Paused = !ok || b.Fenced, c.DeletionsPaused()
 		t.DelaysProducers, t.MayHaveLosses = c.replica.DelaysProducers(), c.replica.MayHaveLosses()
 		t.GroupsFull, t.RejectsGroups = c.shards.GroupBudget().Full(), c.shards.GroupBudget().Rejects(c.NowMs())
+		t.MissingTopics = c.shards.MissingTopics()
 	}
 	for i := range c.logdir.Dirs {
 		t.Full = t.Full || c.logdir.Dirs[i].Full && !c.logdir.Dirs[i].Failed

@@ -112,7 +112,7 @@ func (w *run) describeFailover() string {
 				return fmt.Sprintf(" %s-%d has no healthy leader: %+v", t.Name, i, *p)
 			case len(p.Isr) != len(healthy) || len(inject.Without(healthy, p.Isr)) > 0:
 				return fmt.Sprintf(" the ISR of %s-%d should be %v: %+v", t.Name, i, healthy, *p)
-			case p.Moving() && inject.CanReassign(p, cluster.MinInsync(w.Newest, t.Name), w.Out):
+			case p.Moving() && inject.CanReassign(p, cluster.MinInsync(w.Newest, t.Name, p), w.Out):
 				return fmt.Sprintf(" the reassignment of %s-%d has not completed: %+v", t.Name, i, *p)
 			}
 		}

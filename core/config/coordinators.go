@@ -32,7 +32,9 @@ type Coordinator struct {
 	Feature string
 	// PartitionsKey and ReplicasKey are the config keys that size the topic.
 	PartitionsKey, ReplicasKey string
-	// Size returns the values of those keys.
+	// MinInsyncKey is the config key for its min.insync.replicas, if it has one.
+	MinInsyncKey string
+	// Size returns the values of the keys that size the topic.
 	Size func(*Node) TopicSize
 	// TopicConfigs returns the name and value of each config that the topic is created with.
 	TopicConfigs func(n *Node, replicas int16) [][2]string
@@ -66,6 +68,7 @@ var Coordinators = [...]Coordinator{
 		Topic:         TransactionsTopic,
 		PartitionsKey: "transaction.state.log.num.partitions",
 		ReplicasKey:   "transaction.state.log.replication.factor",
+		MinInsyncKey:  "transaction.state.log.min.isr",
 		Size: func(n *Node) TopicSize {
 			return TopicSize{n.Transactions.Partitions, n.Transactions.Replicas, n.Transactions.ReplicasAreDefaults}
 		},
@@ -82,6 +85,7 @@ var Coordinators = [...]Coordinator{
 		Feature:       image.ShareVersion,
 		PartitionsKey: "share.coordinator.state.topic.num.partitions",
 		ReplicasKey:   "share.coordinator.state.topic.replication.factor",
+		MinInsyncKey:  "share.coordinator.state.topic.min.isr",
 		Size:          func(n *Node) TopicSize { return n.Shares.StateTopic },
 		TopicConfigs: func(n *Node, replicas int16) [][2]string {
 			return [][2]string{{"cleanup.policy", "delete"}, {"compression.type", "producer"}, {"retention.ms", "-1"},
@@ -90,6 +94,9 @@ var Coordinators = [...]Coordinator{
 		},
 	},
 }
+
+// StatesMinInsync reports whether a node's configuration sets min.insync.replicas for the topic.
+func (c *Coordinator) StatesMinInsync(n *Node) bool { return n.isSetExplicitly(c.MinInsyncKey) }
 
 // CoordinatorOfKeyType returns the kind that FindCoordinator looks up with a key type.
 func CoordinatorOfKeyType(keyType int8) (CoordinatorKind, bool) {

@@ -126,7 +126,7 @@ type Node struct {
 	DeleteTopics         bool // delete.topic.enable
 	IgnoreCase           bool // log.dirs.ignore.case
 	NumPartitions        int32
-	ReplicationFactor    int16
+	ReplicationFactor    int16 // 0 if default.replication.factor is not set
 	FetchMaxBytes        int32
 	RequestMaxBytes      int32
 	SocketReceive        int // socket.receive.buffer.bytes; -1: as the system sizes it
@@ -197,28 +197,27 @@ func ParseNode(entries []Entry) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		given:             entries,
-		machine:           v.text(machineKey),
-		NodeID:            record.NodeID(v.long("node.id")),
-		Limits:            limit.Scale(v.long(LimitScale)),
-		Rack:              v.text("broker.rack"),
-		DeleteTopics:      v.flag("delete.topic.enable"),
-		IgnoreCase:        v.flag(IgnoreCase),
-		AutoCreateTopics:  v.flag("auto.create.topics.enable"),
-		NumPartitions:     int32(v.long("num.partitions")),
-		ReplicationFactor: int16(v.long("default.replication.factor")),
-		FetchMaxBytes:     int32(v.long("fetch.max.bytes")),
-		RequestMaxBytes:   int32(v.long("socket.request.max.bytes")),
-		SocketReceive:     int(v.long("socket.receive.buffer.bytes")),
-		SocketSend:        int(v.long("socket.send.buffer.bytes")),
-		QueuedMaxBytes:    queuedMost(&v),
-		MaxIdleMs:         unbounded(v.long("connections.max.idle.ms")),
-		RefusedLoginMs:    v.long("connection.failed.authentication.delay.ms"),
-		FetchSessions:     int(v.long("max.incremental.fetch.session.cache.slots")),
-		RetentionCheckMs:  v.long("log.retention.check.interval.ms"),
-		RecoveryPointMs:   max(v.long("log.flush.offset.checkpoint.interval.ms"), 1),
-		HighWatermarkMs:   v.long("replica.high.watermark.checkpoint.interval.ms"),
-		AdminListener:     v.text("admin.listener"),
+		given:            entries,
+		machine:          v.text(machineKey),
+		NodeID:           record.NodeID(v.long("node.id")),
+		Limits:           limit.Scale(v.long(LimitScale)),
+		Rack:             v.text("broker.rack"),
+		DeleteTopics:     v.flag("delete.topic.enable"),
+		IgnoreCase:       v.flag(IgnoreCase),
+		AutoCreateTopics: v.flag("auto.create.topics.enable"),
+		NumPartitions:    int32(v.long("num.partitions")),
+		FetchMaxBytes:    int32(v.long("fetch.max.bytes")),
+		RequestMaxBytes:  int32(v.long("socket.request.max.bytes")),
+		SocketReceive:    int(v.long("socket.receive.buffer.bytes")),
+		SocketSend:       int(v.long("socket.send.buffer.bytes")),
+		QueuedMaxBytes:   queuedMost(&v),
+		MaxIdleMs:        unbounded(v.long("connections.max.idle.ms")),
+		RefusedLoginMs:   v.long("connection.failed.authentication.delay.ms"),
+		FetchSessions:    int(v.long("max.incremental.fetch.session.cache.slots")),
+		RetentionCheckMs: v.long("log.retention.check.interval.ms"),
+		RecoveryPointMs:  max(v.long("log.flush.offset.checkpoint.interval.ms"), 1),
+		HighWatermarkMs:  v.long("replica.high.watermark.checkpoint.interval.ms"),
+		AdminListener:    v.text("admin.listener"),
 		Metadata: Metadata{
 			SnapshotBytes:  v.long("metadata.log.max.record.bytes.between.snapshots"),
 			SnapshotMs:     v.long("metadata.log.max.snapshot.interval.ms"),
@@ -228,6 +227,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 			RetentionMs:    max(v.long("metadata.max.retention.ms"), -1),
 		},
 	}
+	n.ReplicationFactor = int16(n.ownNumber(ReplicationFactorKey))
 	n.readProducers(&v)
 	n.readTenants(&v)
 	n.readAuthorizer(&v)
@@ -372,7 +372,9 @@ func (n *Node) defaults() (values, error) {
 	out := make([]Entry, 0, len(topicSynonyms))
 	for _, s := range topicSynonyms {
 		k, _ := Find(NodeKeys, s[1])
-		out = append(out, topicDefaultOf(s[0], n.synonyms(k)[0].acting()))
+		if first := n.synonyms(k)[0]; k.Name != MinInsync || first.Source != FromDefault { // see Topic.MinInsyncUnset
+			out = append(out, topicDefaultOf(s[0], first.acting()))
+		}
 	}
 	v := values{TopicKeys, make(map[string]string, len(out))}
 	return v, v.take(out, (*Key).checkStored)

@@ -101,7 +101,8 @@ var NodeKeys = slices.Concat([]Key{
 	{Name: "create.topic.policy.class.name", Type: Class, Fixed: noPolicyClasses,
 		Doc: "Java class that validates requests to create topics. Not supported."},
 	{Name: "default.replication.factor", Type: Int, Default: "1", Min: 1, Max: math.MaxInt16,
-		Doc: "Replication factor of a topic that is created without one, including automatically created topics."},
+		Doc: "Replication factor of a topic that is created without one, including automatically created topics. " +
+			"If no broker sets it, a topic gets 3 replicas, or one on each broker of a smaller cluster."},
 	{Name: alternateDelegationKey, Type: Password, Internal: true,
 		Doc: "Second secret whose delegation token passwords the node also accepts. Set it while you rotate " +
 			"delegation.token.secret.key."},
@@ -422,8 +423,9 @@ var NodeKeys = slices.Concat([]Key{
 		Doc: "Age in milliseconds after which the node deletes a metadata snapshot, if a newer one exists. -1 means " +
 			"no limit."},
 	{Name: "min.insync.replicas", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32,
-		Doc: "Default minimum number of in-sync replicas for a write with acks=all to succeed. The first start of a " +
-			"cluster stores it as a dynamic default; change it later with odradek config alter."},
+		Doc: "Default minimum number of in-sync replicas for a write with acks=all to succeed. If it is not set, " +
+			"a partition with three or more replicas needs 2. The cluster stores the first value that a node sets as " +
+			"a dynamic default; change it later with odradek config alter."},
 	{Name: "node.id", Type: Int, Default: "1", Min: 0, Max: math.MaxInt32,
 		Doc: "ID of this node, which must be unique in the cluster. With the value hostname, the node uses the " +
 			"number at the end of its host name."},
@@ -442,8 +444,8 @@ var NodeKeys = slices.Concat([]Key{
 	{Name: "offsets.topic.num.partitions", Type: Int, Default: "50", Min: 1, Max: math.MaxInt32,
 		Doc: "Number of partitions with which the __consumer_offsets topic is created."},
 	{Name: "offsets.topic.replication.factor", Type: Short, Default: "3", Min: 1, Max: math.MaxInt16,
-		Doc: "Replication factor with which the __consumer_offsets topic is created. If not set, a single-node " +
-			"cluster uses 1."},
+		Doc: "Replication factor with which the __consumer_offsets topic is created. If not set, a cluster with " +
+			"fewer than 3 brokers uses all of them."},
 	{Name: "process.roles", Type: List, Default: "broker,controller", Valid: nil,
 		Doc: "Roles of this node: broker, controller, or broker,controller."},
 	{Name: "producer.id.expiration.check.interval.ms", Type: Int, Default: "600000", Internal: true, Min: 1, Max: math.MaxInt32,
@@ -584,7 +586,7 @@ var NodeKeys = slices.Concat([]Key{
 			"partition."},
 	{Name: "share.coordinator.state.topic.min.isr", Type: Short, Default: "2", Min: 1, Max: math.MaxInt16,
 		Doc: "Value of min.insync.replicas with which the __share_group_state topic is created. It is capped at " +
-			"the topic's replication factor."},
+			"the topic's replication factor. If not set, a topic with two replicas gets 1."},
 	{Name: "share.coordinator.state.topic.num.partitions", Type: Int, Default: "50", Min: 1, Max: math.MaxInt32,
 		Doc: "Number of partitions with which the __share_group_state topic is created."},
 	{Name: "share.coordinator.state.topic.prune.interval.ms", Type: Int, Default: "300000",
@@ -592,8 +594,8 @@ var NodeKeys = slices.Concat([]Key{
 		Doc: "Interval in milliseconds at which the share coordinator deletes obsolete records of " +
 			"__share_group_state."},
 	{Name: "share.coordinator.state.topic.replication.factor", Type: Short, Default: "3", Min: 1, Max: math.MaxInt16,
-		Doc: "Replication factor with which the __share_group_state topic is created. If not set, a single-node " +
-			"cluster uses 1."},
+		Doc: "Replication factor with which the __share_group_state topic is created. If not set, a cluster with " +
+			"fewer than 3 brokers uses all of them."},
 	{Name: "share.coordinator.state.topic.segment.bytes", Type: Int, Default: "104857600", Min: 1, Max: math.MaxInt32,
 		Doc: "Value of segment.bytes with which the __share_group_state topic is created. Values below 1 MiB " +
 			"count as 1 MiB."},
@@ -681,12 +683,12 @@ var NodeKeys = slices.Concat([]Key{
 		Max: math.MaxInt32, Doc: "Interval in milliseconds between checks for expired transactional IDs."},
 	{Name: "transaction.state.log.min.isr", Type: Int, Default: "2", Min: 1, Max: math.MaxInt32,
 		Doc: "Value of min.insync.replicas with which the __transaction_state topic is created. It is capped at the " +
-			"topic's replication factor."},
+			"topic's replication factor. If not set, a topic with two replicas gets 1."},
 	{Name: "transaction.state.log.num.partitions", Type: Int, Default: "50", Min: 1, Max: math.MaxInt32,
 		Doc: "Number of partitions with which the __transaction_state topic is created."},
 	{Name: "transaction.state.log.replication.factor", Type: Short, Default: "3", Min: 1, Max: math.MaxInt16,
-		Doc: "Replication factor with which the __transaction_state topic is created. If not set, a single-node " +
-			"cluster uses 1."},
+		Doc: "Replication factor with which the __transaction_state topic is created. If not set, a cluster with " +
+			"fewer than 3 brokers uses all of them."},
 	{Name: "transactional.id.expiration.ms", Type: Int, Default: "604800000", Min: 1, Max: math.MaxInt32,
 		Doc: "Time in milliseconds after which the coordinator discards an unused transactional ID."},
 	{Name: "unclean.leader.election.enable", Type: Bool, Default: "false",

@@ -92,6 +92,9 @@ func (p *TopicPolicy) valueOf(t TopicShape, subject string) string {
 	}
 	k, _ := Find(TopicKeys, subject)
 	value := p.node.topicDefaults.text(subject)
+	if subject == MinInsync {
+		value = strconv.Itoa(p.node.Topic.MinInsyncFor(t.Replicas))
+	}
 	for _, e := range t.Configs { // a request can repeat a property, and the last value counts
 		if e.Key == subject && k.checkStored(e.Value) == nil {
 			value = k.Read(e.Value)

@@ -25,8 +25,7 @@ func (n *Node) Risks() []Risk {
 		add("log.retention.ms", strconv.FormatInt(ms, 10),
 			"the broker deletes records within a minute; check that the value is in milliseconds")
 	}
-	if factor, least := int(n.ReplicationFactor), int(n.Topic.MinInsync); factor > 1 && least == 1 &&
-		n.isSetExplicitly(MinInsync) {
+	if n.ReplicationFactor > 1 && n.ownNumber(MinInsync) == 1 {
 		add(MinInsync, "1",
 			"writes with acks=all can succeed with a single replica; use 2 to survive the loss of a disk")
 	}

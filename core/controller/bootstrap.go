@@ -2,7 +2,6 @@ package controller
 
 import (
 	"slices"
-	"strconv"
 
 	"odradek/core/image"
 )
@@ -16,8 +15,8 @@ const MetadataVersion = 29
 // replicas, group.version, transaction.version, share.version and streams.version, as kafka-storage would.
 //
 // users are whom the node was told to begin with: without one nobody could log in to make the
-// first. Eligible leader replicas need a min.insync.replicas that is the same for all brokers.
-func Bootstrap(format []image.Record, minInsync int32, users []*image.UserScramCredentialRecord) []image.Record {
+// first.
+func Bootstrap(format []image.Record, users []*image.UserScramCredentialRecord) []image.Record {
 	records := format
 	if records == nil {
 		records = []image.Record{&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: MetadataVersion}, &image.FeatureLevelRecord{Name: image.EligibleLeaders, Level: 1},
@@ -26,17 +25,10 @@ func Bootstrap(format []image.Record, minInsync int32, users []*image.UserScramC
 			&image.FeatureLevelRecord{Name: image.StreamsVersion, Level: 1}}
 	}
 	var level int16
-	elr := false
 	for _, r := range records {
 		if f, ok := r.(*image.FeatureLevelRecord); ok && f.Name == image.MetadataVersion {
 			level = f.Level
-		} else if ok && f.Name == image.EligibleLeaders {
-			elr = f.Level > 0
 		}
-	}
-	if elr {
-		value := strconv.Itoa(int(minInsync))
-		records = append(slices.Clone(records), &image.ConfigRecord{ResourceType: image.ResourceBroker, Name: "min.insync.replicas", Value: &value})
 	}
 	if len(users) > 0 && level >= image.MetadataVersionScram {
 		records = slices.Clone(records)

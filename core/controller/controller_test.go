@@ -15,7 +15,8 @@ import (
 )
 
 func state(t *testing.T) *State {
-	cfg, err := config.ParseNode([]config.Entry{{Key: "num.partitions", Value: "3"}})
+	cfg, err := config.ParseNode([]config.Entry{{Key: "num.partitions", Value: "3"},
+		{Key: config.ReplicationFactorKey, Value: "1"}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -114,9 +114,9 @@ func (e *election) removeDemotedFromISR(t *image.Topic, d *draft) (redirect bool
 	if e.fit.Demoted == nil || d.leader == record.NoNode {
 		return false
 	}
-	isr := d.isr
+	isr, minISR := d.isr, e.configs(t).MinInsyncFor(len(d.replicas)-len(d.adding))
 	for _, id := range isr {
-		if id != d.leader && e.fit.Dispensable(id, isr, d.dirOf, int(e.configs(t).MinInsync)) {
+		if id != d.leader && e.fit.Dispensable(id, isr, d.dirOf, minISR) {
 			d.isr = without(d.isr, id)
 			redirect = redirect || e.mustRedirectConsumers(t, d.p, ask{leaves: &id})
 		}

@@ -67,6 +67,11 @@ func (e *election) configs(t *image.Topic) *config.Topic {
 	return &e.cfg
 }
 
+// minISR returns how many in-sync replicas a partition with that replication factor needs to commit records.
+func (e *election) minISR(t *image.Topic, replicas int) int {
+	return min(e.configs(t).MinInsyncFor(replicas), replicas)
+}
+
 // draft is a partition in the making.
 type draft struct {
 	id        stream.ID
@@ -215,7 +220,7 @@ func (e *election) settleElr(t *image.Topic, d *draft, a ask) {
 	if !e.elr {
 		return
 	}
-	if len(d.isr) > 0 && len(d.isr) >= min(int(e.configs(t).MinInsync), len(d.replicas)-len(d.adding)) {
+	if len(d.isr) > 0 && len(d.isr) >= e.minISR(t, len(d.replicas)-len(d.adding)) {
 		d.elr, d.lastKnown = nil, nil
 		return
 	}

@@ -114,7 +114,7 @@ func (e *election) removeFullFromISR(t *image.Topic, d *draft) (redirect bool) {
 		return false
 	}
 	rest := slices.DeleteFunc(slices.Clone(d.isr), func(id record.NodeID) bool { return e.isFull(d, id) })
-	if len(rest) < min(int(e.configs(t).MinInsync), len(d.replicas)-len(d.adding)) {
+	if len(rest) < e.minISR(t, len(d.replicas)-len(d.adding)) {
 		return false
 	}
 	for _, id := range except(d.isr, rest) {

@@ -37,25 +37,45 @@ func checkMinInsync(img *image.Image, broker string, before []config.Entry, chan
 // UniteMinInsync returns the records that give all brokers the same min.insync.replicas, as Kafka does when it enables
 // eligible leader replicas. It is needed because an earlier release allowed deleting the cluster-wide value and setting
 // per-broker values. The first records empty the ELRs that a lower minimum makes outdated, so every prefix is safe.
-func (s *State) UniteMinInsync(img *image.Image) []image.Record {
+// joining holds the registration that follows the records, if there is one.
+func (s *State) UniteMinInsync(img *image.Image, joining ...*image.RegisterBrokerRecord) []image.Record {
 	if img.Feature(image.EligibleLeaders) == 0 {
 		return nil
 	}
-	records := s.clusterWideMinInsync(img)
+	records := s.clusterWideMinInsync(img, joining...)
 	if len(records) == 0 {
 		return nil
 	}
 	return append(s.EmptyOutdatedELRs(s.newElection(img, records...).img), records...)
 }
 
-func (s *State) clusterWideMinInsync(img *image.Image) []image.Record {
+// minInsyncToStore returns the cluster-wide value that a cluster without one needs, or 0 if it needs none. Brokers of
+// Apache Kafka and of earlier releases do not know config.DefaultMinInsync, so they need their own default.
+func (s *State) minInsyncToStore(img *image.Image, joining []*image.RegisterBrokerRecord) int {
+	value := s.Config.Stated(img, config.MinInsync)
+	for b := range img.Brokers() {
+		if !image.Offers(b.Features, image.DeletionMarker) {
+			value = max(value, 1)
+		}
+	}
+	for _, r := range joining {
+		value = max(value, config.StatedIn(r.Features, config.MinInsync))
+		if !image.Offers(r.Features, image.DeletionMarker) {
+			value = max(value, 1)
+		}
+	}
+	return value
+}
+
+func (s *State) clusterWideMinInsync(img *image.Image, joining ...*image.RegisterBrokerRecord) []image.Record {
 	var out []image.Record
 	set := func(broker string, value *string) {
 		out = append(out, &image.ConfigRecord{ResourceType: image.ResourceBroker, ResourceName: broker, Name: config.MinInsync, Value: value})
 	}
 	if _, ok := find(config.Entries(img, image.ResourceBroker, ""), config.MinInsync); !ok {
-		value := strconv.Itoa(int(s.Config.Topic.MinInsync))
-		set("", &value)
+		if value := s.minInsyncToStore(img, joining); value > 0 {
+			set("", new(strconv.Itoa(value)))
+		}
 	}
 	for _, id := range img.Configured(image.ResourceBroker) { // an unregistered broker can return
 		if _, ok := find(config.Entries(img, image.ResourceBroker, id), config.MinInsync); ok && id != "" {

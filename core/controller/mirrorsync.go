@@ -93,7 +93,7 @@ func (s *State) markConflict(t mirroredTopic) []image.Record {
 }
 
 // mirroredTopicRequest returns the CreateTopics entry for a new mirrored topic. By default, the topic has as many
-// replicas as on the source if there are enough brokers, and at least default.replication.factor.
+// replicas as on the source if there are enough brokers, and at least the default number.
 func (s *State) mirroredTopicRequest(img *image.Image, m *mirror.Mirror,
 	change *mirror.TopicChange) *kmsg.CreateTopicsRequestTopic {
 	replicas, placer := change.Replicas, newPlacer(img, s.Random)
@@ -101,7 +101,7 @@ func (s *State) mirroredTopicRequest(img *image.Image, m *mirror.Mirror,
 		replicas--
 	}
 	create := &kmsg.CreateTopicsRequestTopic{Topic: change.Name, NumPartitions: change.Partitions,
-		ReplicationFactor: cmp.Or(m.Spec.Replicas, max(replicas, s.Config.ReplicationFactor))}
+		ReplicationFactor: cmp.Or(m.Spec.Replicas, max(replicas, s.Config.DefaultFactor(img, s.voters())))}
 	for _, c := range change.Configs {
 		create.Configs = append(create.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: c.Name, Value: &c.Value})
 	}

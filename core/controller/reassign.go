@@ -142,7 +142,7 @@ func (e *election) canFinish(t *image.Topic, d *draft) bool {
 		return false
 	}
 	target := except(d.replicas, d.removing)
-	need := min(int(e.configs(t).MinInsync), len(target))
+	need := e.minISR(t, len(target))
 	if len(target) < len(d.replicas)-len(d.adding) {
 		need = len(target)
 	}

@@ -22,6 +22,10 @@ type Sessions struct {
 	// histories holds the directory histories of the registrations that this controller has accepted.
 	histories map[record.NodeID][]evidence.Directory
 
+	// grewAt is when a broker last registered for the first time. It is valid only if hasGrown is set.
+	grewAt   int64
+	hasGrown bool
+
 	streamsUntil int64 // until when streams groups count as in use
 
 	producerIDGap record.ProducerID // the number of IDs to skip before the next block
@@ -38,6 +42,7 @@ type session struct {
 func (v *Sessions) Begin(img *image.Image, now int64) {
 	*v = Sessions{heard: map[record.NodeID]session{}, leaves: map[record.NodeID]record.Offset{},
 		reports: map[record.NodeID]brokerReports{}, histories: map[record.NodeID][]evidence.Directory{}}
+	v.grewAt, v.hasGrown = now, img.TopicCount() == 0 // the previous controller may have seen the cluster forming
 	for b := range img.Brokers() {
 		v.touch(b.ID, now, record.NoOffset)
 	}

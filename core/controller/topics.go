@@ -122,12 +122,11 @@ func (s *State) createTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, 
 			return nil, p
 		}
 		partitions, factor = int32(len(t.ReplicaAssignment)), int16(len(t.ReplicaAssignment[0].Replicas))
+	} else if factor, p = s.chooseFactor(img, t, entries); p != nil {
+		return nil, p
 	}
 	if partitions == -1 {
 		partitions = s.Config.NumPartitions
-	}
-	if factor == -1 {
-		factor = s.Config.ReplicationFactor
 	}
 	switch {
 	case factor <= 0:
@@ -143,7 +142,7 @@ func (s *State) createTopic(img *image.Image, t *kmsg.CreateTopicsRequestTopic, 
 		return nil, wrong
 	}
 	out.TopicID, out.NumPartitions, out.ReplicationFactor = id, partitions, factor
-	out.Configs = describeConfigs(s.Config, entries)
+	out.Configs = describeConfigs(s.Config, entries, int(factor))
 	return append(topicRecords(t.Topic, id, entries), placed...), nil
 }
 
@@ -237,9 +236,11 @@ func checkAssignment(img *image.Image, list []kmsg.CreateTopicsRequestTopicRepli
 }
 
 // describeConfigs lists the new topic's configs as CreateTopics 5 and later return them.
-func describeConfigs(node *config.Node, entries []config.Entry) []kmsg.CreateTopicsResponseTopicConfig {
+func describeConfigs(node *config.Node, entries []config.Entry, replicas int) []kmsg.CreateTopicsResponseTopicConfig {
 	var out []kmsg.CreateTopicsResponseTopicConfig
-	for _, s := range config.TopicSettings(node, entries) {
+	settings := config.TopicSettings(node, entries)
+	config.ShowDefault(settings, config.MinInsync, config.DefaultMinInsync(replicas))
+	for _, s := range settings {
 		c := kmsg.NewCreateTopicsResponseTopicConfig()
 		value := s.Value()
 		c.Name, c.Value, c.Source = s.Key.Name, &value, int8(s.Synonyms[0].Source)

@@ -20,6 +20,7 @@ func settingsOf(node *config.Node, topic string, cfg *config.Topic, readOnly boo
 		cfg = &kept
 	}
 	return partition.Settings{FlushMessages: cfg.FlushMessages, FlushMs: cfg.FlushMs, MinInsync: cfg.MinInsync,
+		MinInsyncUnset: cfg.MinInsyncUnset,
 		Roll: stream.RollLimits{Bytes: cfg.SegmentBytes, Ms: cfg.SegmentMs,
 			Index: stream.IndexLimits{Interval: cfg.IndexInterval, Bytes: cfg.IndexBytes}},
 		JitterMs: cfg.SegmentJitterMs, DeleteDelayMs: cfg.DeleteDelayMs,

@@ -76,7 +76,7 @@ If you run the command again with the same --data, the cluster keeps its ports a
 exits, the command reports it, and you can restart the node with "odradek cluster start". Ctrl-C
 shuts down all nodes gracefully.`
 	cmd.Example = `  odradek cluster --nodes 3
-  odradek cluster --nodes 5 --data /tmp/five --set default.replication.factor=3
+  odradek cluster --nodes 5 --data /tmp/five --set num.partitions=6
   odradek cluster status --bootstrap 127.0.0.1:19092`
 	cmd.AddCommand(clusterStart(), clusterStop())
 	cmd.Flags().IntVar(&nodes, "nodes", 0, "run a local cluster with this number of nodes")

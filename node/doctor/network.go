@@ -115,10 +115,12 @@ func checkSettings(p *Target) (out []Finding) {
 	} else {
 		out = append(out, passed("logins", "no listener accepts remote connections without authentication"))
 	}
-	if nodes := len(cfg.Quorum.Voters); nodes > 1 && cfg.ReplicationFactor < 2 {
+	if nodes := len(cfg.Quorum.Voters); nodes > 1 && cfg.ReplicationFactor == 1 {
 		out = append(out, Finding{"replicas", false, fmt.Sprintf("new topics get only one replica although there are "+
 			"%d nodes, so the loss of one disk loses data", nodes), fmt.Sprintf("default.replication.factor=%d",
 			min(nodes, 3))})
+	} else if cfg.ReplicationFactor == 0 {
+		out = append(out, passed("replicas", "new topics get three replicas, or one on each broker if there are fewer"))
 	} else {
 		out = append(out,
 			passed("replicas", fmt.Sprintf("the default replication factor is %d", cfg.ReplicationFactor)))

@@ -34,6 +34,8 @@ type health struct {
 
 	groupsFull atomic.Pointer[string] // core.Trouble.RejectsGroups, or nil unless GroupsFull is set
 
+	missingTopics atomic.Pointer[[]trouble.Trouble] // from core.Trouble.MissingTopics
+
 	demotion atomic.Pointer[demotion.Status]
 	busiest  busiest
 	blocked  atomic.Bool // see watchCore
@@ -77,6 +79,13 @@ func (h *health) update(t core.Trouble) {
 	} else {
 		h.groupsFull.Store(nil)
 	}
+	var missing []trouble.Trouble
+	for _, m := range t.MissingTopics {
+		if m.Topic != "" {
+			missing = append(missing, trouble.MissingInternalTopic(m.Topic, m.Reason, m.Effect))
+		}
+	}
+	h.missingTopics.Store(&missing)
 	h.last = t
 }
 
@@ -151,6 +160,9 @@ func (n *Node) reportedTroubles() (list []trouble.Trouble) {
 		n.health.losses.list(), n.policyTroubles(), n.tableTroubles(), n.clockTroubles(), n.inodeTroubles())
 	for _, d := range config.RetentionDisputes(n.Image()) {
 		list = append(list, trouble.DisputedRetention(d.Key, d.Applied, d.Votes))
+	}
+	if missing := n.health.missingTopics.Load(); missing != nil {
+		list = append(list, *missing...)
 	}
 	if n.health.delaysProducers.Load() {
 		list = append(list, trouble.DelaysProducers(int32(n.cfg.NodeID)))

@@ -56,7 +56,10 @@ func (p *process) fitness() oracle.Fitness {
 	v := p.Core.Verdict()
 	f := oracle.Fitness{Demoted: v.Demoted, Overloaded: v.Overload != nil, HandsOver: p.Core.HandsOver()}
 	if f.Demoted != nil {
-		f.MinISR = func(img *image.Image, topic string) int { return int(p.topicAt(img, topic).MinInsync) }
+		f.MinISR = func(img *image.Image, topic string, of *image.Partition) int {
+			t := p.topicAt(img, topic)
+			return t.MinInsyncFor(len(of.Replicas) - len(of.Adding))
+		}
 	}
 	return f
 }

@@ -45,7 +45,8 @@ type pendingDecision struct {
 
 // start runs before a process passes its first metadata image to the model.
 func (m *adminModel) start(n *Node) {
-	n.P.model.Admin = model.AdminState{Decisions: &m.decisions, Static: m.nodes[n.ID].static}
+	n.P.model.Admin = model.AdminState{Decisions: &m.decisions, Static: m.nodes[n.ID].static,
+		AwaitedBrokers: func(img *image.Image) int { return len(n.Cfg.AwaitedBrokers(img, n.Cfg.Voters())) }}
 }
 
 // step runs after each event of a core.

@@ -201,6 +201,9 @@ func (h *logHost) Topic(img *image.Image, name string) *model.LogTopicRules {
 		h.topics[name] = &model.LogTopicRules{Policy: t.Policy, MinISR: int(t.MinInsync), Deletes: t.Deletes,
 			Tiered: t.Tiering.On, Schemas: name == node.Registry.Topic,
 			Protected: node.Registry.Stores(name) || node.DeletionPaused}
+		if t.MinInsyncUnset {
+			h.topics[name].MinISR = 0
+		}
 	}
 	return h.topics[name]
 }

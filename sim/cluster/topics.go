@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"odradek/core/image"
+	"odradek/sim/oracle/model"
 )
 
 // durableNow reports whether a topic's acknowledgements currently guarantee durability, according to the node's
@@ -29,11 +30,14 @@ func (w *World) Durable(topic string) bool {
 	return false
 }
 
-// MinInsync returns the min.insync.replicas of a topic, according to the metadata.
-func MinInsync(img *image.Image, topic string) int {
+// MinInsync returns the min.insync.replicas of a partition, according to the metadata.
+func MinInsync(img *image.Image, topic string, p *image.Partition) int {
 	value, ok := img.ConfigValue(image.ResourceTopic, topic, "min.insync.replicas")
 	if !ok {
-		value, _ = img.ConfigValue(image.ResourceBroker, "", "min.insync.replicas")
+		value, ok = img.ConfigValue(image.ResourceBroker, "", "min.insync.replicas")
+	}
+	if !ok {
+		return model.DefaultMinISR(len(p.Replicas) - len(p.Adding))
 	}
 	count, _ := strconv.Atoi(value) // the controller has validated it
 	return max(count, 1)

@@ -58,7 +58,8 @@ func (d *Drill) coordinator(internal, key string) route {
 
 // writable reports whether a partition has min.insync.replicas replicas apart from the node of the outage.
 func (d *Drill) writable(t *image.Topic, partition int32) bool {
-	replicas, needed := t.Partitions[partition].Replicas, cluster.MinInsync(d.image(), t.Name)
+	p := t.Partitions[partition]
+	replicas, needed := p.Replicas, cluster.MinInsync(d.image(), t.Name, p)
 	available := len(replicas)
 	if d.outage.node != nil && slices.Contains(replicas, d.outage.node.Self()) {
 		available--

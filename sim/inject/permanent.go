@@ -157,7 +157,7 @@ func (w *Injector) brokerRequirements(eligible func(*image.Partition) []record.N
 					list = append(list, requirement{concerns: all, count: 1})
 				}
 			}
-			list = append(list, partitionRequirements(p, cluster.MinInsync(w.Newest, t.Name), candidates)...)
+			list = append(list, partitionRequirements(p, cluster.MinInsync(w.Newest, t.Name, p), candidates)...)
 		}
 	}
 	return list

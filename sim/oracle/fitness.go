@@ -16,7 +16,7 @@ type Fitness struct {
 	Demoted    *demotion.Demotion // nil if no broker is demoted
 	Overloaded bool               // slowness causes no demotion
 	HandsOver  bool               // a leader has been asked to prepare a handover
-	MinISR     func(img *image.Image, topic string) int
+	MinISR     func(img *image.Image, topic string, p *image.Partition) int
 }
 
 // Rank orders the candidates for a leadership. A lower one takes precedence.
@@ -70,9 +70,9 @@ func (f Fitness) Excludes(img *image.Image, topic string, p *image.Partition, is
 	rank := f.Rank(img, p, id)
 	rest := slices.DeleteFunc(slices.Clone(isr), func(r record.NodeID) bool { return f.Rank(img, p, r) >= rank })
 	if rank == Stalled {
-		return len(rest) >= max(1, f.MinISR(img, topic))
+		return len(rest) >= max(1, f.MinISR(img, topic, p))
 	}
-	return len(rest) >= max(2, f.MinISR(img, topic)) &&
+	return len(rest) >= max(2, f.MinISR(img, topic, p)) &&
 		countRacks(img, rest) >= min(2, countRacks(img, append(rest, id)))
 }
 

@@ -206,7 +206,7 @@ func (l *Log) BeginWith(records []image.Record) {
 
 // BootstrapRecords are what an empty log begins with.
 func (l *Log) BootstrapRecords() []image.Record {
-	return controller.Bootstrap(l.bootstrap, l.Config.Topic.MinInsync, l.users)
+	return controller.Bootstrap(l.bootstrap, l.users)
 }
 
 // CommitNext moves the committed image over the next batch of the tail that the high watermark

@@ -4,8 +4,6 @@ package fitness
 
 import (
 	"slices"
-	"strconv"
-	"strings"
 
 	"odradek/core/config"
 	"odradek/core/controller/demotion"
@@ -67,13 +65,8 @@ func (v *View) OfNew(id record.NodeID) Rank {
 	return rank
 }
 
-// Cordoned reports whether an operator has excluded a broker from new replicas. The broker's dynamic configuration
-// takes effect before its next heartbeat, and under metadata versions that do not record cordoned directories.
-func (v *View) Cordoned(id record.NodeID) bool {
-	b, ok := v.Image.Broker(id)
-	value, _ := v.Image.ConfigValue(image.ResourceBroker, strconv.Itoa(int(id)), config.CordonedLogDirs)
-	return ok && b.TakesNothing() || strings.TrimSpace(value) == config.All
-}
+// Cordoned reports whether an operator has excluded a broker from new replicas.
+func (v *View) Cordoned(id record.NodeID) bool { return config.IsCordoned(v.Image, id) }
 
 // MayReceive reports whether automation may move a replica to a broker.
 func (v *View) MayReceive(id record.NodeID) bool { return v.OfNew(id) == Healthy && !v.Cordoned(id) }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/producer"
 	"odradek/core/record"
@@ -33,16 +34,17 @@ type Assignment struct {
 
 // Settings are the topic's configs that a partition needs.
 type Settings struct {
-	FlushMessages int64 // flush.messages: 1 is durable mode
-	FlushMs       int64 // flush.ms
-	MinInsync     int32
-	Roll          stream.RollLimits
-	JitterMs      int64 // segment.jitter.ms
-	Retention     stream.Retention
-	Compaction    stream.Compaction
-	Deletes       bool  // records may be deleted: cleanup.policy has delete
-	DeleteDelayMs int64 // file.delete.delay.ms
-	SyncsMarkers  bool  // the log is compacted or uploaded, so a transaction marker counts only when it is durable
+	FlushMessages  int64 // flush.messages: 1 is durable mode
+	FlushMs        int64 // flush.ms
+	MinInsync      int32 // see ConfiguredMinInsync
+	MinInsyncUnset bool
+	Roll           stream.RollLimits
+	JitterMs       int64 // segment.jitter.ms
+	Retention      stream.Retention
+	Compaction     stream.Compaction
+	Deletes        bool  // records may be deleted: cleanup.policy has delete
+	DeleteDelayMs  int64 // file.delete.delay.ms
+	SyncsMarkers   bool  // the log is compacted or uploaded, so a transaction marker counts only when it is durable
 }
 
 // Durable reports whether a record counts only when it is fsynced.
@@ -190,7 +192,15 @@ func (p *Partition) effectiveMinInsync() int {
 	if !p.assigned.Eligible { // Kafka's controller counts them, and then keeps an ELR
 		factor -= len(p.assigned.Adding) // nobody shall wait for a copy
 	}
-	return min(int(p.MinInsync), max(factor, 1))
+	return min(p.ConfiguredMinInsync(), max(factor, 1))
+}
+
+// ConfiguredMinInsync returns min.insync.replicas, which can exceed the replication factor.
+func (p *Partition) ConfiguredMinInsync() int {
+	if p.MinInsyncUnset {
+		return config.DefaultMinInsync(len(p.assigned.Replicas) - len(p.assigned.Adding))
+	}
+	return int(p.MinInsync)
 }
 
 // Append assigns the batch its offsets. rolled says that the disk must Roll to the batch's base offset first.

@@ -37,6 +37,25 @@ func DescribeConfigs(v *View, req *kmsg.DescribeConfigsRequest) *kmsg.DescribeCo
 	return response
 }
 
+func (v *View) topicSettings(t *image.Topic) []config.Setting {
+	settings := config.TopicSettings(v.Config, config.Entries(v.Image, image.ResourceTopic, t.Name))
+	if len(t.Partitions) > 0 {
+		p := t.Partitions[0]
+		config.ShowDefault(settings, config.MinInsync, config.DefaultMinInsync(len(p.Replicas)-len(p.Adding)))
+	}
+	return settings
+}
+
+// brokerSettings shows the replication defaults that a new topic would get. Debezium, for one, creates its topics with
+// the factor that it reads here.
+func (v *View) brokerSettings() []config.Setting {
+	settings := append(config.NodeSettings(v.Config), config.IdleSettings(v.Config)...)
+	factor := v.Config.DefaultFactor(v.Image, v.Config.Voters())
+	config.ShowDefault(settings, config.ReplicationFactorKey, int(factor))
+	config.ShowDefault(settings, config.MinInsync, config.DefaultMinInsync(int(factor)))
+	return settings
+}
+
 // settings returns the configs of a resource, or why there are none.
 func (v *View) settings(asked *kmsg.DescribeConfigsRequestResource) ([]config.Setting, errcode.Code, string) {
 	name := asked.ResourceName
@@ -45,10 +64,11 @@ func (v *View) settings(asked *kmsg.DescribeConfigsRequestResource) ([]config.Se
 		if missingTopicError(name) == errcode.InvalidTopicException {
 			return nil, errcode.InvalidTopicException, config.CheckTopicName(name).Error()
 		}
-		if _, ok := v.Image.Topic(name); !ok {
+		t, ok := v.Image.Topic(name)
+		if !ok {
 			return nil, errcode.UnknownTopicOrPartition, errcode.UnknownTopicOrPartition.String()
 		}
-		return config.TopicSettings(v.Config, config.Entries(v.Image, image.ResourceTopic, name)), errcode.None, ""
+		return v.topicSettings(t), errcode.None, ""
 	case kmsg.ConfigResourceTypeBroker:
 		if name == "" {
 			return stored(v.Image, image.ResourceBroker, "", config.FromBrokerDefault), errcode.None, ""
@@ -56,7 +76,7 @@ func (v *View) settings(asked *kmsg.DescribeConfigsRequestResource) ([]config.Se
 		if why := v.notSelf(name); why != "" {
 			return nil, errcode.InvalidRequest, why
 		}
-		return append(config.NodeSettings(v.Config), config.IdleSettings(v.Config)...), errcode.None, ""
+		return v.brokerSettings(), errcode.None, ""
 	case kmsg.ConfigResourceTypeBrokerLogger:
 		if why := v.notSelf(name); why != "" {
 			return nil, errcode.InvalidRequest, why

@@ -11,5 +11,5 @@ import (
 func (l *Leader) admits(rep *replica.Replica, p *image.Partition, id record.NodeID) bool {
 	view := fitness.View{Image: l.Committed, Demoted: l.lifecycle.Demoted(), Full: l.lifecycle.FullDirs()}
 	return view.Of(id, p.DirectoryOf(id)) != fitness.Offline && !l.excludedAsFull(rep, id) &&
-		!view.Dispensable(id, rep.Assigned().ISR, p.DirectoryOf, int(rep.MinInsync))
+		!view.Dispensable(id, rep.Assigned().ISR, p.DirectoryOf, rep.ConfiguredMinInsync())
 }

@@ -38,6 +38,7 @@ type Host struct {
 	builder    record.Builder
 	producing  producerIDs
 	groups     groupState
+	shortages  brokerShortages
 
 	endedShareWrites int64 // the writes of share coordinators that this node no longer leads
 }
@@ -111,6 +112,10 @@ type coordinators struct {
 	// partition.
 	disabledNames map[string]int32
 	deletedTopics []string // deleted topics that are not reported to the coordinators yet
+
+	// whyNotCreated is the error of the last attempt to create the topic, at notCreatedMs.
+	whyNotCreated string
+	notCreatedMs  int64
 }
 
 // coordinatorsOf returns the coordinators that store their state in a topic, or nil.

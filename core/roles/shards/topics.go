@@ -1,12 +1,16 @@
 package shards
 
 import (
+	"fmt"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/cluster/lifecycle"
 	"odradek/core/config"
+	"odradek/core/controller"
 	"odradek/core/env"
 	"odradek/core/errcode"
+	"odradek/core/image"
 )
 
 // CreateCoordinators returns the request that creates the internal topic of a coordinator.
@@ -15,8 +19,10 @@ func (h *Host) CreateCoordinators(topic string) *kmsg.CreateTopicsRequest {
 	t.Topic = topic
 	kind, _ := config.CoordinatorOfTopic(topic)
 	size := config.Coordinators[kind].Size(h.Config)
-	t.NumPartitions = size.Partitions
-	t.ReplicationFactor = h.coordinatorReplicas(size.Replicas, size.ReplicasAreDefaults)
+	t.NumPartitions, t.ReplicationFactor = size.Partitions, size.Replicas
+	if size.ReplicasAreDefaults {
+		controller.FitToCluster(&t, !config.Coordinators[kind].StatesMinInsync(h.Config))
+	}
 	configs := config.Coordinators[kind].TopicConfigs(h.Config, t.ReplicationFactor)
 	for i := range configs {
 		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: configs[i][0], Value: &configs[i][1]})
@@ -25,18 +31,6 @@ func (h *Host) CreateCoordinators(topic string) *kmsg.CreateTopicsRequest {
 	create.Version, create.TimeoutMillis, create.Topics = 7, lifecycle.AutoCreateTimeoutMs,
 		[]kmsg.CreateTopicsRequestTopic{t}
 	return create
-}
-
-// coordinatorReplicas returns the replication factor of an internal topic. On a single-node cluster, the default is 1.
-func (h *Host) coordinatorReplicas(configured int16, defaults bool) int16 {
-	brokers := 0
-	for range h.Committed.Brokers() {
-		brokers++
-	}
-	if defaults && len(h.lifecycle.Observed().Quorum.VoterIDs()) == 1 && brokers == 1 {
-		return 1
-	}
-	return configured
 }
 
 // CoordinatorsMade logs a failure to create an internal topic. Clients see only that the coordinator is unavailable,
@@ -57,7 +51,57 @@ func (h *Host) CoordinatorsMade(topic string, answer kmsg.Response) {
 	}
 	kind, _ := config.CoordinatorOfTopic(topic)
 	of := &h.byKind[kind]
+	of.whyNotCreated, of.notCreatedMs = why, h.NowMs()
 	meaning := of.noService + ": " + config.Coordinators[kind].ReplicasKey +
 		" sets the number of replicas that the topic requires"
 	h.Note(of.notCreated, env.Text("topic", topic), env.Text("reason", why), env.Text("meaning", meaning))
+}
+
+// creationFailureMs is how long a failure to create an internal topic counts as current. Clients retry much sooner.
+const creationFailureMs = 30_000
+
+// MissingTopic describes an internal topic that does not exist and cannot be created.
+type MissingTopic struct{ Topic, Reason, Effect string }
+
+// MissingTopics returns an entry for each kind of coordinator. It is empty unless the topic is missing, and needs more
+// brokers than the cluster has or has recently failed to be created.
+func (h *Host) MissingTopics() (list [len(config.Coordinators)]MissingTopic) {
+	if h.shortages.of != h.Committed {
+		h.shortages = brokerShortages{h.Committed, h.findShortages()}
+	}
+	for kind := range list {
+		of, why := &h.byKind[kind], h.shortages.reasons[kind]
+		if why == "" && of.whyNotCreated != "" {
+			if _, exists := h.Committed.Topic(of.topic); exists || h.NowMs()-of.notCreatedMs > creationFailureMs {
+				of.whyNotCreated = ""
+			}
+			why = of.whyNotCreated
+		}
+		if why != "" {
+			list[kind] = MissingTopic{of.topic, why, of.noService}
+		}
+	}
+	return list
+}
+
+// brokerShortages caches the result of findShortages for one image.
+type brokerShortages struct {
+	of      *image.Image
+	reasons [len(config.Coordinators)]string
+}
+
+// findShortages explains for each missing internal topic that its stated replication factor is too high, if it is.
+func (h *Host) findShortages() (reasons [len(config.Coordinators)]string) {
+	for kind := range config.Coordinators {
+		c := &config.Coordinators[kind]
+		size := c.Size(h.Config)
+		if _, exists := h.Committed.Topic(c.Topic); exists || size.ReplicasAreDefaults {
+			continue
+		}
+		if brokers := config.PlaceableBrokers(h.Committed); int(size.Replicas) > brokers {
+			reasons[kind] = fmt.Sprintf("%s is %d, but the number of brokers is %d", c.ReplicasKey, size.Replicas,
+				brokers)
+		}
+	}
+	return reasons
 }

@@ -3,6 +3,7 @@ package trouble
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -52,6 +53,13 @@ func GroupsFull(id int32, rejected string) Trouble {
 		t.Urgency, t.Effect = Now, "the broker rejects new ones of "+rejected
 	}
 	return t
+}
+
+// MissingInternalTopic returns the problem that the topic of a coordinator cannot be created.
+func MissingInternalTopic(topic, reason, effect string) Trouble {
+	return Trouble{Urgency: Now, Broker: -1, Key: "missing " + topic,
+		Text:   fmt.Sprintf("%s cannot be created: %s", topic, strings.TrimSuffix(reason, ".")),
+		Effect: effect, Next: Page + "#an-internal-topic-cannot-be-created"}
 }
 
 // RefusesConnections returns the problem of a broker whose memory or descriptors for connections are used up.

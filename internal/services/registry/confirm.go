@@ -10,6 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
+	"odradek/core/config"
 	"odradek/core/image"
 	"odradek/internal/services/registry/state"
 )
@@ -22,7 +23,7 @@ func (s *Store) confirmLeader(ctx context.Context, leader leadership) error {
 		return errors.New("the leader changed")
 	}
 	p := topic.Partitions[0]
-	needed := state.Confirmations(len(p.Replicas), len(p.Isr), minISR(img, s.cfg.Topic))
+	needed := state.Confirmations(len(p.Replicas), len(p.Isr), minISR(img, s.cfg.Topic, p))
 	if needed == 0 {
 		return nil
 	}
@@ -68,11 +69,13 @@ func (s *Store) partitionAt(ctx context.Context, broker int32) (*kmsg.MetadataRe
 
 // minISR returns the value of min.insync.replicas that applies on every broker. It returns 0 if the value is set only
 // in the brokers' configuration files.
-func minISR(img *image.Image, topic string) int {
+func minISR(img *image.Image, topic string, p *image.Partition) int {
 	const key = "min.insync.replicas"
 	value, ok := img.ConfigValue(image.ResourceTopic, topic, key)
 	if !ok && img.Feature(image.EligibleLeaders) > 0 { // this feature forbids per-broker values
-		value, _ = img.ConfigValue(image.ResourceBroker, "", key)
+		if value, ok = img.ConfigValue(image.ResourceBroker, "", key); !ok {
+			return config.DefaultMinInsync(len(p.Replicas) - len(p.Adding))
+		}
 	}
 	n, _ := strconv.Atoi(value)
 	return n

@@ -1,11 +1,18 @@
 package model
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/image"
+)
 
 // AdminState is the model's state of requests that change the metadata.
 type AdminState struct {
 	Decisions *DecisionLog      // of the whole cluster
 	Static    map[string]string // the broker's own configuration
+
+	// AwaitedBrokers counts the voters that have yet to register as brokers. It may be nil.
+	AwaitedBrokers func(*image.Image) int
 }
 
 func adminSpec(key kmsg.Key) spec {

@@ -86,8 +86,15 @@ func (r *ruling) switchELR(enables bool, metadataVersion int16) (valid bool) {
 		r.unset(configsFact(kmsg.ConfigResourceTypeBroker, broker) + minISRProperty + ":")
 	}
 	value, _ := r.image.ConfigValue(image.ResourceBroker, "", minISRProperty)
-	r.set(configsFact(kmsg.ConfigResourceTypeBroker, "")+minISRProperty+":",
-		cmp.Or(value, r.topicValue(nil, minISRProperty)))
+	value = cmp.Or(value, r.decision.Node.Admin.Static[minISRProperty])
+	for b := range r.image.Brokers() {
+		if !image.Offers(b.Features, image.DeletionMarker) { // such a broker knows only Kafka's default
+			value = cmp.Or(value, "1")
+		}
+	}
+	if value != "" {
+		r.set(configsFact(kmsg.ConfigResourceTypeBroker, "")+minISRProperty+":", value)
+	}
 	return metadataVersion >= 23
 }
 

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -450,7 +451,8 @@ func (r *replicaView) rules() *LogTopicRules { return r.logs.host.Topic(r.image,
 
 // underMinISR reports whether the partition has too few in-sync replicas for acks=all.
 func (r *replicaView) underMinISR(replicas int) bool {
-	return len(r.part.Isr) < min(r.rules().MinISR, max(replicas, 1))
+	minISR := cmp.Or(r.rules().MinISR, DefaultMinISR(len(r.part.Replicas)-len(r.part.Adding)))
+	return len(r.part.Isr) < min(minISR, max(replicas, 1))
 }
 
 // within returns the value closest to got that an offset of the replica has passed during the request.

@@ -54,7 +54,7 @@ type ReplicaState struct {
 // LogTopicRules is the effective configuration of a topic.
 type LogTopicRules struct {
 	record.Policy
-	MinISR          int
+	MinISR          int // 0 if nothing sets it
 	Deletes, Tiered bool
 	Schemas         bool // the schema registry uses it
 	Protected       bool // the broker's configuration forbids DeleteRecords

@@ -218,6 +218,9 @@ func (v *view) describeProperties(r *kmsg.DescribeConfigsRequestResource, got []
 			e.ConfigSynonyms = append(e.ConfigSynonyms,
 				v.broker.brokerSynonyms(v.image, findProperty(r.ResourceType, e.Name).broker)...)
 		}
+		if p := partitionOf(v.image, r.ResourceName, 0); p != nil {
+			setDefault(list, minISRProperty, DefaultMinISR(len(p.Replicas)-len(p.Adding)))
+		}
 		return list
 	}
 	if r.ResourceType == kmsg.ConfigResourceTypeBroker && r.ResourceName != "" {
@@ -237,6 +240,9 @@ func (v *view) describeProperties(r *kmsg.DescribeConfigsRequestResource, got []
 	}
 	for _, name := range slices.Sorted(maps.Keys(own)) {
 		list = append(list, v.describeProperty(r, configEntry{Name: name}))
+	}
+	if r.ResourceType == kmsg.ConfigResourceTypeBroker && r.ResourceName != "" {
+		v.setBrokerDefaults(list)
 	}
 	return list
 }

@@ -74,7 +74,7 @@ func (r *ruling) reassign(topic string, index int32, target []int32, mayResize b
 	p, fact := partitionOf(r.current(), topic, index), partitionFact(topic, int(index))+" target"
 	unusable := func(id int32) bool {
 		b, _ := r.image.Broker(record.NodeID(id))
-		return !slices.Contains(p.Replicas, b.ID) && (r.isCordoned(b) || r.decision.isFull(b.ID) && r.either())
+		return !slices.Contains(p.Replicas, b.ID) && (isCordoned(r.image, b) || r.decision.isFull(b.ID) && r.either())
 	}
 	switch {
 	case p == nil:

@@ -58,6 +58,7 @@ func (r *ruling) createTopic(t *kmsg.CreateTopicsRequestTopic, out *kmsg.CreateT
 	if code != errcode.None {
 		return code
 	}
+	fitMinISR(t, configs, factor)
 	values := r.effective(configs)
 	values["partitions"], values["replication.factor"] = strconv.Itoa(len(assignment)), strconv.Itoa(factor)
 	if r.breaksPolicy(t.Topic, nil, values) {
@@ -73,14 +74,16 @@ func (r *ruling) createTopic(t *kmsg.CreateTopicsRequestTopic, out *kmsg.CreateT
 		r.addPartitions(t.Topic, 0, assignment, factor)
 	}
 	for _, c := range t.Configs {
-		r.set(configsFact(kmsg.ConfigResourceTypeTopic, t.Topic)+c.Name+":", *c.Value)
+		r.set(configsFact(kmsg.ConfigResourceTypeTopic, t.Topic)+c.Name+":", configs[c.Name])
 	}
 	if !r.permits(describeConfigs, onTopic, t.Topic) {
 		out.ConfigErrorCode = int16(errcode.TopicAuthorizationFailed)
 		return errcode.None
 	}
 	out.NumPartitions, out.ReplicationFactor = int32(len(assignment)), int16(factor)
-	for _, c := range r.decision.Node.topicSettings(r.defaults(), configs) {
+	settings := r.decision.Node.topicSettings(r.defaults(), configs)
+	setDefault(settings, minISRProperty, DefaultMinISR(factor))
+	for _, c := range settings {
 		out.Configs = append(out.Configs,
 			kmsg.CreateTopicsResponseTopicConfig{Name: c.Name, Value: c.Value, Source: int8(c.Source)})
 	}
@@ -126,11 +129,9 @@ func (r *ruling) assignmentOf(t *kmsg.CreateTopicsRequestTopic) (assignment [][]
 	if count == -1 {
 		count, _ = strconv.Atoi(cmp.Or(r.decision.Node.Admin.Static["num.partitions"], "1"))
 	}
-	if factor == -1 {
-		factor, _ = strconv.Atoi(cmp.Or(r.decision.Node.Admin.Static["default.replication.factor"], "1"))
-	}
+	factor, code := r.factorOf(t)
 	switch {
-	case factor <= 0:
+	case code != errcode.None, factor <= 0:
 		return nil, 0, errcode.InvalidReplicationFactor
 	case count <= 0:
 		return nil, 0, errcode.InvalidPartitions
@@ -145,8 +146,8 @@ func isActiveBroker(img *image.Image, id record.NodeID) bool {
 }
 
 // isCordoned reports whether a broker takes no new replicas (KIP-1066).
-func (r *ruling) isCordoned(b *image.Broker) bool {
-	value, _ := r.image.ConfigValue(image.ResourceBroker, strconv.Itoa(int(b.ID)), "cordoned.log.dirs")
+func isCordoned(img *image.Image, b *image.Broker) bool {
+	value, _ := img.ConfigValue(image.ResourceBroker, strconv.Itoa(int(b.ID)), "cordoned.log.dirs")
 	return b.TakesNothing() || value == "*"
 }
 
@@ -166,7 +167,7 @@ func (r *ruling) canHold(replicas []int32, factor int) bool {
 	return len(replicas) == factor && r.areBrokers(replicas) && slices.ContainsFunc(replicas, leads) &&
 		!slices.ContainsFunc(replicas, func(id int32) bool {
 			b, _ := r.image.Broker(record.NodeID(id))
-			return r.isCordoned(b)
+			return isCordoned(r.image, b)
 		})
 }
 
@@ -175,7 +176,7 @@ func (r *ruling) canHold(replicas []int32, factor int) bool {
 func (r *ruling) usableBrokers() (racks map[record.NodeID]string, unfenced int) {
 	racks = map[record.NodeID]string{}
 	for b := range r.image.Brokers() {
-		if (b.Fenced || !b.InControlledShutdown) && !r.isCordoned(b) {
+		if (b.Fenced || !b.InControlledShutdown) && !isCordoned(r.image, b) {
 			if racks[b.ID] = *cmp.Or(b.Rack, new(string)); !b.Fenced {
 				unfenced++
 			}

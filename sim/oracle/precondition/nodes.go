@@ -138,9 +138,9 @@ func (d *decision) requireELRFeature(enabled bool) {
 		return
 	}
 	d.require(d.end.Feature(image.MetadataVersion) >= levelELR, "metadata.version supports ELRs")
-	for _, broker := range append(d.end.Configured(image.ResourceBroker), "") {
+	for _, broker := range d.end.Configured(image.ResourceBroker) {
 		_, set := d.end.ConfigValue(image.ResourceBroker, broker, minInSyncKey)
-		d.require(set == (broker == ""), "only the cluster has a value for %s", minInSyncKey)
+		d.require(!set || broker == "", "only the cluster has a value for %s", minInSyncKey)
 	}
 }
 

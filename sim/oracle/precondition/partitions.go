@@ -164,11 +164,10 @@ func (d *decision) allowsUncleanElection(topic string) bool {
 // requireELR states who is an eligible leader replica (KIP-966).
 func (d *decision) requireELR(topic string, was, is *image.Partition) {
 	d.require(subset(is.Elr, slices.Concat(was.Isr, was.Elr)), "a replica enters the ELR only from the ISR")
-	minimum, known := minInSync(d.end, topic)
+	minimum := minInSync(d.end, topic, is)
 	switch {
 	case d.end.Feature(image.EligibleLeaders) == 0:
 		d.require(subset(is.Elr, was.Elr), "the ELR grows only while its feature is enabled")
-	case !known:
 	case len(is.Isr) >= minimum:
 		d.require(len(is.Elr) == 0, "an ISR that can commit records empties the ELR")
 	case len(is.Isr) < len(is.Replicas)-len(is.Adding) && is.RecoveryState <= was.RecoveryState &&

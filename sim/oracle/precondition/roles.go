@@ -101,7 +101,7 @@ func (c *roleChange) mayJoinELR() bool {
 
 // The removal of other replicas also removes the witnesses of an unverified one (design record 77).
 func (c *roleChange) mayLeaveELR() bool {
-	minimum, _ := minInSync(c.end, c.topic.Name)
+	minimum := minInSync(c.end, c.topic.Name, c.is)
 	commits := len(c.is.Isr) >= max(1, min(minimum, len(c.is.Replicas)-len(c.is.Adding)))
 	return c.in(c.is.Isr) || commits || c.mayHaveLostRecords() || !subset(c.was.Replicas, c.is.Replicas) ||
 		c.is.RecoveryState == 1 && c.is.Leader != c.was.Leader || c.end.Feature(image.EligibleLeaders) == 0

@@ -90,14 +90,18 @@ func setConfig(d *decision, r *image.ConfigRecord) {
 	}
 }
 
-// minInSync returns a topic's min.insync.replicas, if the metadata has it.
-func minInSync(img *image.Image, topic string) (int, bool) {
+// minInSync returns min.insync.replicas of a partition while ELRs are enabled. The metadata then has every value that
+// a node sets.
+func minInSync(img *image.Image, topic string, p *image.Partition) int {
 	text, ok := img.ConfigValue(image.ResourceTopic, topic, minInSyncKey)
 	if !ok {
-		text, _ = img.ConfigValue(image.ResourceBroker, "", minInSyncKey)
+		text, ok = img.ConfigValue(image.ResourceBroker, "", minInSyncKey)
 	}
-	n, err := strconv.Atoi(strings.TrimSpace(text))
-	return n, err == nil
+	if !ok && len(p.Replicas)-len(p.Adding) >= 3 {
+		return 2
+	}
+	n, _ := strconv.Atoi(strings.TrimSpace(text))
+	return max(n, 1)
 }
 
 const minInSyncKey = "min.insync.replicas"
@@ -105,11 +109,11 @@ const minInSyncKey = "min.insync.replicas"
 // requireCurrentELRs requires that no partition whose ISR can now commit records keeps its ELR.
 func (d *decision) requireCurrentELRs(topic string) {
 	t, exists := d.end.Topic(topic)
-	minimum, known := minInSync(d.end, topic)
-	if !exists || !known || d.end.Feature(image.EligibleLeaders) == 0 {
+	if !exists || d.end.Feature(image.EligibleLeaders) == 0 {
 		return
 	}
 	for i, p := range t.Partitions {
+		minimum := minInSync(d.end, topic, p)
 		d.require(len(p.Isr) < minimum || len(p.Elr) == 0, "%s-%d empties its ELR once its ISR can commit", topic, i)
 	}
 }

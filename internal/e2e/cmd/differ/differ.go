@@ -18,6 +18,7 @@ var common = map[string]string{
 	"log.retention.check.interval.ms":  "86400000",
 	"socket.request.max.bytes":         "4194304",
 	"group.initial.rebalance.delay.ms": "0",
+	"min.insync.replicas":              "1", // Kafka stores it even if it is not set
 }
 
 // kafkaOnly keeps Kafka's own threads from doing something in between.

@@ -19,6 +19,7 @@ var script string
 var common = map[string]string{"num.partitions": "2", "log.retention.check.interval.ms": "86400000", "broker.session.timeout.ms": "120000",
 	"group.initial.rebalance.delay.ms": "0", "log.cleaner.enable": "false", "offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1",
 	"transaction.state.log.num.partitions": "1", "transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
+	"min.insync.replicas":                          "1", // Kafka stores it even if it is not set
 	"share.coordinator.state.topic.num.partitions": "1", "share.coordinator.state.topic.replication.factor": "1",
 	"share.coordinator.state.topic.min.isr": "1", "group.share.session.timeout.ms": "3600000",
 	"group.share.max.session.timeout.ms": "3600000", "group.share.assignment.interval.ms": "0",
