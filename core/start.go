@@ -6,13 +6,15 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/evidence"
+	"odradek/core/image"
 	"odradek/core/record"
+	"odradek/core/security/access"
 )
 
 // maybeReady has a node that is only a controller serve when its quorum knows a leader.
 func (c *Core) maybeReady() {
 	if leader := c.metadata.Quorum.LeaderID(); !c.Config.Broker && c.Stage == env.StageRegistering &&
-		c.Stop == env.Serving && leader != record.NoNode && (leader != c.Self || c.Active) {
+		c.Stop == env.Serving && leader != record.NoNode && (leader != c.Self || c.Active) && c.controllerMayServe() {
 		c.ready()
 	}
 }
@@ -25,7 +27,7 @@ func (c *Core) advanceStage() {
 	}
 	c.maybeControl()
 	if !c.Config.Broker {
-		if c.Stage != env.StageReady && m.Quorum.LeaderID() != record.NoNode {
+		if c.controllerMayServe() && c.Stage != env.StageReady && m.Quorum.LeaderID() != record.NoNode {
 			c.ready()
 		}
 		return
@@ -40,6 +42,7 @@ func (c *Core) advanceStage() {
 			c.lifecycle.RegisteredAs(0)
 			c.lifecycle.Communicate()
 		}
+	case c.Stage == env.StageRegistering && mine && !c.checkACLs(c.Committed):
 	case c.Stage == env.StageRegistering && mine:
 		c.Stage = env.StageRegistered
 		c.lifecycle.RegisteredAs(b.Epoch)
@@ -57,6 +60,31 @@ func (c *Core) advanceStage() {
 	case c.Stage == env.StageUnfencing && !b.Fenced && len(c.replica.LocalChanges) == 0:
 		c.ready()
 	}
+}
+
+// checkACLs halts a starting node that would not enforce the cluster's ACLs, and otherwise returns true. img must be
+// current, because older metadata can have ACLs that were deleted since. A node that has passed is not checked again.
+func (c *Core) checkACLs(img *image.Image) bool {
+	if c.mayStart || c.Halted {
+		return !c.Halted
+	}
+	if why := access.WhyNotStart(c.Config, img); why != "" {
+		c.Halt(why)
+		return false
+	}
+	c.mayStart = true
+	return true
+}
+
+// controllerMayServe is checkACLs for a node that is only a controller. Its metadata is current once it has the node's
+// registration. Until then, the node may serve unless the ACLs that it knows would forbid that.
+func (c *Core) controllerMayServe() bool {
+	own, level := c.Committed.Controller(c.Self), c.Committed.Feature(image.MetadataVersion)
+	cannotRegister := level > 0 && level < image.MetadataVersionControllers
+	if own != nil && own.IncarnationID == c.Incarnation || cannotRegister {
+		return c.checkACLs(c.Committed)
+	}
+	return c.mayStart || access.WhyNotStart(c.Config, c.Committed) == ""
 }
 
 // ready says that the node serves.

@@ -63,7 +63,7 @@ func (c *Core) tellUnprotected() {
 		why  string
 	}{
 		{"acls", count(c.Committed.ACLs()), rights != nil,
-			"authorizer.class.name is not set, so ACLs are not enforced and every client has full access"},
+			"authorizer.enable is false, so ACLs are not enforced and every client has full access"},
 		{"scram-credentials", count(c.Committed.ScramCredentials()), login,
 			"no listener uses SASL, so the SCRAM credentials are not used"},
 		{"delegation-tokens", count(c.Committed.Tokens()), c.Config.Delegation != nil,

@@ -11,6 +11,9 @@ const (
 	GroupsAttributeKey = "authorizer.groups.certificate.attribute"
 )
 
+// AuthorizerEnableKey is the property that sets Node.IgnoresACLs.
+const AuthorizerEnableKey = "authorizer.enable"
+
 // GroupSources is the configuration of the groups in tokens and certificates.
 type GroupSources struct {
 	Claim         string // a name or a path; empty if tokens carry no groups
@@ -37,7 +40,8 @@ var groupSourceKeys = []Key{
 }
 
 func (n *Node) readAuthorizer(v *values) {
-	n.Authorizer, n.SuperUsers = v.text("authorizer.class.name") != "", v.text("super.users")
+	n.IgnoresACLs = !v.flag(AuthorizerEnableKey)
+	n.Authorizer, n.SuperUsers = !n.IgnoresACLs && v.text("authorizer.class.name") != "", v.text("super.users")
 	n.AllowEveryone = v.flag("allow.everyone.if.no.acl.found")
 	n.GroupSources = GroupSources{Claim: v.text(GroupsClaimKey), ClaimRequired: v.flag(GroupsRequiredKey),
 		Delimiter: strings.ToLower(v.text(GroupsDelimiterKey)), Attribute: strings.ToLower(v.text(GroupsAttributeKey))}
@@ -47,3 +51,11 @@ func (n *Node) readAuthorizer(v *values) {
 func (n *Node) CredentialGroups() bool {
 	return n.Authorizer && (n.GroupSources.Claim != "" || n.GroupSources.Attribute != "")
 }
+
+// StatesGroupSources reports whether the node's configuration sets a source of groups, even to an empty value.
+func (n *Node) StatesGroupSources() bool {
+	return n.isSetExplicitly(GroupsClaimKey) || n.isSetExplicitly(GroupsAttributeKey)
+}
+
+// ManagesACLs reports whether the node serves the requests that list and change ACLs.
+func (n *Node) ManagesACLs() bool { return n.Authorizer || n.IgnoresACLs }

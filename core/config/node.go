@@ -137,6 +137,7 @@ type Node struct {
 	Timeouts             Timeouts
 	RefusedLoginMs       int64  // connection.failed.authentication.delay.ms
 	Authorizer           bool   // ACLs decide who may do what
+	IgnoresACLs          bool   // the operator has turned authorization off
 	SuperUsers           string // super.users
 	AllowEveryone        bool   // allow.everyone.if.no.acl.found
 	FetchSessions        int    // max.incremental.fetch.session.cache.slots

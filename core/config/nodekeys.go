@@ -18,7 +18,11 @@ var NodeKeys = slices.Concat([]Key{
 		Doc: "Whether all principals can access a resource that has no ACLs. Applies only if authorizer.class.name " +
 			"is set."},
 	{Name: "authorizer.class.name", Type: String, Valid: []string{"", StandardAuthorizer}, Doc: "Set to " +
-		StandardAuthorizer + " to enable authorization with ACLs. If empty, all principals have all permissions."},
+		StandardAuthorizer + " to enable authorization with ACLs. If empty, all principals have all permissions, " +
+		"and the node does not start in a cluster that has ACLs."},
+	{Name: AuthorizerEnableKey, Type: Bool, Default: "true", Internal: true,
+		Doc: "If false, the node gives all principals all permissions, even if the cluster has ACLs or " +
+			"authorizer.class.name is set. Use it to end a lock-out."},
 	{Name: "auto.create.topics.enable", Type: Bool, Default: "true",
 		Doc: "Whether the broker creates a topic automatically when a client requests metadata for a topic that does " +
 			"not exist."},

@@ -18,6 +18,9 @@ import (
 // checkGroupACLs returns an error if new ACL entries cannot be stored. The error applies to all of the entries, so that
 // an ALLOW is never stored without the DENY that restricts it.
 func (s *State) checkGroupACLs(img *image.Image, added []image.AccessControlEntryRecord) *Problem {
+	if p := s.checkEnforcement(img); p != nil && len(added) > 0 {
+		return p
+	}
 	deny := false
 	groups := map[string]map[string]bool{} // the groups of each user who gets a new membership
 	var users []string
@@ -89,7 +92,8 @@ func (s *State) wouldBypassGroupDeny(img *image.Image, id record.NodeID, incarna
 	features []image.FeatureRange) bool {
 	old, known := img.Broker(id)
 	admitted := known && !image.Offers(old.Features, access.GroupACLsFeature) && old.Incarnation == incarnation
-	if admitted || image.Offers(features, access.GroupACLsFeature) {
+	if admitted || image.Offers(features, access.GroupACLsFeature) ||
+		image.Offers(features, access.IgnoresACLsFeature) {
 		return false
 	}
 	return access.ReliesOnGroupDeny(img) && s.Config.Authorizer

@@ -34,11 +34,14 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 	for _, l := range listeners {
 		out = append(out, l.Notes...)
 	}
-	if isSet(entries, "authorizer.class.name") && !n.Authorizer {
+	if n.IgnoresACLs {
+		out = append(out, Note{config.AuthorizerEnableKey,
+			"the value is false, so authorization is disabled and every client has full access"})
+	} else if isSet(entries, "authorizer.class.name") && !n.Authorizer {
 		out = append(out, Note{"authorizer.class.name",
 			"the value is empty, so authorization is disabled and every client has full access"})
 	}
-	if n.SuperUsers != "" && !n.Authorizer {
+	if n.SuperUsers != "" && !n.ManagesACLs() {
 		out = append(out, Note{"super.users", "every client has full access until you set authorizer.class.name=" +
 			config.StandardAuthorizer})
 	}

@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/config"
 	"odradek/core/contract"
+	"odradek/core/image"
 	"odradek/core/security"
 	"odradek/core/security/access"
 )
@@ -50,6 +51,15 @@ func (g *guard) read(cfg *config.Node, entries []config.Entry, log *slog.Logger)
 		g.set(l.Name, p)
 	}
 	return g.checkOwnPrincipal(cfg)
+}
+
+// authorizerAt returns the settings with which the node enforces the ACLs of an image, or nil if it enforces none. Only
+// the goroutine that runs the core calls it.
+func (n *Node) authorizerAt(img *image.Image) *access.Settings {
+	if n.guard.authorizer != nil || !n.served {
+		return n.guard.authorizer
+	}
+	return access.SettingsAt(n.cfg, img)
 }
 
 // refreshKeys keeps the signing keys of identity providers current until the context is done.

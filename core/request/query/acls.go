@@ -15,7 +15,7 @@ const noAuthorizer = "No Authorizer is configured."
 // DescribeACLs returns the ACLs that match a filter, grouped by resource.
 func DescribeACLs(v *View, req *kmsg.DescribeACLsRequest) *kmsg.DescribeACLsResponse {
 	response := req.ResponseKind().(*kmsg.DescribeACLsResponse)
-	if v.Config.Authorizer {
+	if v.Config.ManagesACLs() {
 		describeACLs(v, req, response)
 		return response
 	}

@@ -57,9 +57,9 @@ func Answer(v *View, body kmsg.Request, at api.Reached) (kmsg.Response, bool) {
 	case *kmsg.DescribeACLsRequest:
 		return DescribeACLs(v, req), true
 	case *kmsg.CreateACLsRequest:
-		return CreateACLs(req), !v.Config.Authorizer // else it is the controller's
+		return CreateACLs(req), !v.Config.ManagesACLs() // else it is the controller's
 	case *kmsg.DeleteACLsRequest:
-		return DeleteACLs(req), !v.Config.Authorizer
+		return DeleteACLs(req), !v.Config.ManagesACLs()
 	}
 	return nil, false
 }

@@ -17,6 +17,9 @@ func Features(n *config.Node) (list []image.FeatureRange) {
 	if n.Authorizer {
 		list = append(list, image.FeatureRange{Name: GroupACLsFeature, Max: 1})
 	}
+	if n.IgnoresACLs {
+		list = append(list, image.FeatureRange{Name: IgnoresACLsFeature, Max: 1})
+	}
 	if n.CredentialGroups() {
 		list = append(list, image.FeatureRange{Name: CredentialGroupsFeature, Max: 1})
 	}

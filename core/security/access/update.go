@@ -81,12 +81,11 @@ type Cache struct {
 
 // Rules returns the rules of an image, or nil if authorization is disabled.
 func (c *Cache) Rules(n *config.Node, img *image.Image) *Rules {
-	if !n.Authorizer {
+	if !n.Authorizer && SettingsAt(n, img) == nil {
 		return nil
 	}
 	if c.rules == nil {
-		settings, _ := SettingsOf(n)
-		c.rules, c.of = NewRules(settings, img, true), img
+		c.rules, c.of = NewRules(SettingsAt(n, img), img, true), img
 	}
 	c.rules, c.of = c.rules.Updated(c.of, img), img
 	return c.rules
