@@ -34,7 +34,7 @@ func (c *Core) Verdict() demotion.Verdict { return c.ctl.sessions.Verdict() }
 // HandsOver reports whether this node, as the active controller, has asked a leader to prepare a handover.
 func (c *Core) HandsOver() bool { return c.ctl.sessions.HandsOver() }
 
-// DropsLagging reports whether the controller has asked this broker to give up the followers that delay its handover.
+// DropsLagging reports whether this broker gives up the followers that delay its handover.
 func (c *Core) DropsLagging() bool { return c.lifecycle.DropsLagging() }
 
 // Postponed counts the requests that this node has sent back, because they had to wait for a broker.
@@ -52,7 +52,9 @@ func (c *Core) Demoted() *demotion.Demotion {
 func (c *Core) measureDue() {
 	c.leader.ReleaseAcks()
 	c.leader.DropLagging()
-	c.lifecycle.SetSecured(c.HoldsAcks && c.leader.Secured())
+	if c.HoldsAcks {
+		c.lifecycle.SetUnsecured(c.leader.Unsecured())
+	}
 	if c.Active {
 		c.compareClocks()
 		c.reviewWaits()

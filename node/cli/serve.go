@@ -38,8 +38,9 @@ import (
 	"odradek/node/settings"
 )
 
-// stopTimeout bounds a clean stop.
-const stopTimeout = 30 * time.Second
+// stopTimeout bounds a clean stop. It includes up to 37 seconds for the handover to slow followers, and is shorter
+// than the grace period of the systemd unit and the Helm chart.
+const stopTimeout = 55 * time.Second
 
 // serveFlags say where the configuration lies.
 type serveFlags struct {

@@ -22,7 +22,8 @@ type measuring struct {
 	returnedMs int64 // when the first heartbeat response after an expired session arrived, or 0
 	fenced     bool  // according to the last heartbeat response
 
-	secured        bool // see SetSecured
+	secured        bool  // acknowledgements are held, and unsecured is 0
+	unsecured      int64 // see SetUnsecured
 	verdict        demotion.Verdict
 	verdictChanged bool
 	status         *demotion.Status
@@ -78,7 +79,7 @@ func (l *Lifecycle) Report() *demotion.Report {
 	}
 	r := &demotion.Report{LateMs: int32(min(lateMs, math.MaxInt32)), Disks: l.logdir.DiskWaits(),
 		ReadyMs:  int32(min(l.NowMs()-l.waits.notReadyMs, math.MaxInt32)),
-		Exposure: l.exposure(), Metadata: l.Committed.Offset()}
+		Exposure: l.exposure(), Unsecured: l.waits.unsecured, Metadata: l.Committed.Offset()}
 	for i := range l.probes {
 		waits := l.probes[i].meter.LinkWaits(l.NowMs())
 		if l.waits.returnedMs != 0 {

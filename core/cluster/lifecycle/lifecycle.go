@@ -39,7 +39,8 @@ type Lifecycle struct {
 	controllerRegistering bool   // the controller registration is in flight
 	displacedCount        int    // how often another process has replaced this controller's registration
 	shuttingDown          bool   // a controlled shutdown is in progress
-	shutdownDeadline      int64  // the deadline of the controlled shutdown, in milliseconds
+	shutdownBeganMs       int64  // when the controlled shutdown began
+	followersDeadline     int64  // until when it waits for the followers, in milliseconds
 	lastHeartbeat         int64  // the time of the last heartbeat response
 	ShutdownGranted       bool   // the controlled shutdown has completed or timed out
 	full                  fullDirs

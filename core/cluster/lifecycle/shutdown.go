@@ -34,10 +34,8 @@ func (l *Lifecycle) BeginControlledShutdown() bool {
 		!l.Config.Broker || !l.hasOtherBroker() || !ok || b.Fenced {
 		return false
 	}
-	l.shuttingDown, l.shutdownDeadline = true, l.NowMs()+shutdownTimeoutMs
-	if l.updateHold(); l.HoldsAcks {
-		l.shutdownDeadline += securePatienceMs
-	}
+	l.shuttingDown, l.shutdownBeganMs, l.followersDeadline = true, l.NowMs(), l.NowMs()+securePatienceMs
+	l.updateHold()
 	l.After(env.Key(env.TimerLeave, 0), controllerSilenceMs)
 	l.Communicate()
 	return true
@@ -45,7 +43,7 @@ func (l *Lifecycle) BeginControlledShutdown() bool {
 
 // ControlledShutdownDue ends the controlled shutdown if it has timed out or the controller is unresponsive.
 func (l *Lifecycle) ControlledShutdownDue() {
-	if until := min(l.shutdownDeadline, l.lastHeartbeat+controllerSilenceMs); l.NowMs() < until {
+	if until := min(l.shutdownDeadline(), l.lastHeartbeat+controllerSilenceMs); l.NowMs() < until {
 		l.After(env.Key(env.TimerLeave, 0), until-l.NowMs())
 		return
 	}

@@ -62,7 +62,7 @@ func (d *Detector) Receive(nowMs int64, b *image.Broker, r *Report) {
 	}
 	d.reports[b.ID] = received{r, b.Epoch, nowMs, fenced}
 	if h := d.handovers[b.ID]; h != nil {
-		h.secured = r != nil && r.Exposure == Secured
+		h.receive(nowMs, r)
 	}
 }
 

@@ -39,9 +39,21 @@ const (
 // handover is the request to one broker to hold its acknowledgements.
 type handover struct {
 	sinceMs, askedMs int64
+	progressMs       int64         // when the followers last came closer
+	unsecured        int64         // see Report.Unsecured
 	secured          bool          // according to a report that arrived after the request
-	dropsLagging     bool          // see secureStalled
+	dropsLagging     bool          // see giveUpFollowers
 	until            record.Offset // the broker must apply this metadata first, because it may name its successors
+}
+
+func (h *handover) receive(nowMs int64, r *Report) {
+	if h.secured = r != nil && r.Exposure == Secured; r == nil {
+		return
+	}
+	if r.Unsecured < h.unsecured && !h.dropsLagging {
+		h.progressMs = nowMs
+	}
+	h.unsecured = r.Unsecured
 }
 
 // Secure asks a broker to prepare a handover. The caller repeats the call while the result is Pending.
@@ -76,9 +88,29 @@ func (r *review) secureStalled(id record.NodeID) bool {
 		return readiness == Ready
 	}
 	h := r.handovers[id]
+	return h.giveUpFollowers(r.nowMs-h.sinceMs, r.cfg)
+}
+
+// SecureRequested is Secure for a change that an operator has requested, so it never expires. It waits for as long as
+// the followers make progress, and then gives up those that still lack records.
+func (d *Detector) SecureRequested(nowMs int64, id record.NodeID, cfg *config.Node) Readiness {
+	readiness := d.Secure(nowMs, id, cfg)
+	if readiness != Expired {
+		return readiness
+	}
+	h := d.handovers[id]
+	if idleMs := nowMs - max(h.sinceMs, h.progressMs); idleMs > exchangeMs(cfg)+catchUpMs &&
+		h.giveUpFollowers(idleMs, cfg) {
+		return Ready
+	}
+	return Pending
+}
+
+// giveUpFollowers asks the broker to remove the lagging followers from its ISRs. It reports whether the broker has had
+// enough time for that, waitedMs into the handover. A broker that cannot even change its ISRs has failed.
+func (h *handover) giveUpFollowers(waitedMs int64, cfg *config.Node) (timedOut bool) {
 	h.dropsLagging = true
-	// A broker that cannot even change its ISRs has failed.
-	return r.nowMs-h.sinceMs > catchUpMs+2*exchangeMs(r.cfg)+roundMs
+	return waitedMs > catchUpMs+2*exchangeMs(cfg)+roundMs
 }
 
 // VerdictFor returns the verdict that a broker must receive.

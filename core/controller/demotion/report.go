@@ -24,6 +24,8 @@ type Report struct {
 	Links    []Link
 	Exposure Exposure
 	Metadata record.Offset // of the broker's committed image
+
+	Unsecured int64 // the acknowledged records that its followers lack; valid only during a handover
 }
 
 // Disk holds the waits for one log directory.
@@ -76,6 +78,7 @@ func (r *Report) code(c *coder.Coder) {
 	for i := range r.Disks {
 		c.Bool(&r.Disks[i].CatchesUp)
 	}
+	coder.Int64(c, &r.Unsecured)
 }
 
 // AddTo adds the report to the tagged fields of a heartbeat.

@@ -19,12 +19,20 @@ func (p *Partition) ReleaseAcks(facts *Facts) {
 }
 
 // Secured reports whether each follower in the ISR has all records that this leader may acknowledge without it.
-// A proposed member counts too, because the controller can admit and elect it in one step.
-func (p *Partition) Secured() bool {
-	lacksRecords := func(f follower) bool {
-		return f.end < p.earlyEnd && (slices.Contains(p.assigned.ISR, f.id) || slices.Contains(p.proposed, f.id))
+func (p *Partition) Secured() bool { return p.Unsecured() == 0 }
+
+// Unsecured returns how many of those records the followers lack in total. A proposed member of the ISR counts too,
+// because the controller can admit and elect it in one step.
+func (p *Partition) Unsecured() (records int64) {
+	if !p.Leading() || p.hw >= p.earlyEnd {
+		return 0
 	}
-	return !p.Leading() || p.hw >= p.earlyEnd || !slices.ContainsFunc(p.followers, lacksRecords)
+	for _, f := range p.followers {
+		if slices.Contains(p.assigned.ISR, f.id) || slices.Contains(p.proposed, f.id) {
+			records += int64(max(p.earlyEnd-f.end, 0))
+		}
+	}
+	return records
 }
 
 // DropLagging ends the lag timeout of each follower that lacks records which this leader has acknowledged.

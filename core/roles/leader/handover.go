@@ -31,17 +31,15 @@ func (l *Leader) ReleaseAcks() {
 	}
 }
 
-// Secured reports whether the in-sync followers have every record that this broker may acknowledge without them.
-func (l *Leader) Secured() bool {
-	for _, rep := range l.replica.Replicas { // any order: all must agree
-		if !rep.Secured() {
-			return false
-		}
+// Unsecured counts the records that this broker may have acknowledged, once for each in-sync follower that lacks them.
+func (l *Leader) Unsecured() (records int64) {
+	for _, rep := range l.replica.Replicas { // any order: a sum
+		records += rep.Unsecured()
 	}
-	return true
+	return records
 }
 
-// DropLagging proposes ISRs without the followers that lack acknowledged records, if the controller asks for that.
+// DropLagging proposes ISRs without the followers that lack acknowledged records, once a handover gives them up.
 func (l *Leader) DropLagging() {
 	if !l.lifecycle.DropsLagging() {
 		return
