@@ -49,6 +49,7 @@ type Machine interface {
 type Request struct {
 	Token    uint64 // identifies the request in the Reply
 	Patient  bool   // true if no other request is queued behind this one, so the response may wait
+	Conn     uint64 // identifies the connection; a later connection to this node has a higher number
 	ClientID string
 	access.Subject
 	Body kmsg.Request

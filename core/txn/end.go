@@ -14,7 +14,7 @@ import (
 // firstEndTxnWithBump is the first version of EndTxn that bumps the producer epoch with every transaction.
 const firstEndTxnWithBump = 5
 
-func (s *Shard) endTxn(in *coordinator.In, token uint64, q *kmsg.EndTxnRequest, out *coordinator.Out) {
+func (s *Shard) endTxn(in *coordinator.In, r *coordinator.Request, q *kmsg.EndTxnRequest, out *coordinator.Out) {
 	producer := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
 	now, code := coordinator.NoProducer, errcode.None
 	switch t := s.ids[q.TransactionalID]; {
@@ -28,13 +28,15 @@ func (s *Shard) endTxn(in *coordinator.In, token uint64, q *kmsg.EndTxnRequest, 
 		code = errcode.InvalidProducerIDMapping
 	case producer.Epoch != t.epoch:
 		code = errcode.ProducerFenced
+	case t.state == Ongoing && t.conns.rejects(r.Conn):
+		code = errcode.CoordinatorNotAvailable
 	default:
 		code = s.end(in, t, q.Commit, out)
 	}
 	resp := q.ResponseKind().(*kmsg.EndTxnResponse)
 	resp.ErrorCode = int16(downgradeFenced(code, q.Version < 2))
 	resp.ProducerID, resp.ProducerEpoch = int64(now.ID), now.Epoch
-	reply(out, token, coordinator.ScopeOf(q.TransactionalID), resp)
+	reply(out, r.Token, coordinator.ScopeOf(q.TransactionalID), resp)
 }
 
 // end commits or aborts a transaction without bumping the producer epoch.

@@ -50,7 +50,7 @@ func (h *Host) routeRequest(r *contract.Request) {
 		token := h.NewID()
 		of.requests[token] = p
 		h.sendToShard(of, &p, coordinator.Request{Token: token, Patient: mayBeDelayed(r), ClientID: r.ClientID,
-			Subject: r.Subject, Body: p.Request})
+			Conn: uint64(r.Conn), Subject: r.Subject, Body: p.Request})
 	}
 }
 
