@@ -199,7 +199,7 @@ func (h *logHost) Topic(img *image.Image, name string) *model.LogTopicRules {
 	if h.topics[name] == nil {
 		node, t := h.p.configAt(img), h.p.topicAt(img, name)
 		h.topics[name] = &model.LogTopicRules{Policy: t.Policy, MinISR: int(t.MinInsync), Deletes: t.Deletes,
-			Tiered: t.Tiering.On, Schemas: name == node.Registry.Topic,
+			Tiered:    t.Tiering.On,
 			Protected: node.Registry.Stores(name) || node.DeletionPaused}
 		if t.MinInsyncUnset {
 			h.topics[name].MinISR = 0

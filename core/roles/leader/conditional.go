@@ -23,9 +23,3 @@ func checkCondition(rep *replica.Replica, p *api.ProducePartition, acks int16) (
 	}
 	return errcode.None, ""
 }
-
-// schemasEndMayBeStale reports whether another broker may have become the leader of the schemas topic. The registry
-// uses the latest offset as a read barrier, so an outdated one would hide acknowledged schemas.
-func (l *Leader) schemasEndMayBeStale(topic string, rep *replica.Replica) bool {
-	return topic == l.Config.Registry.Topic && len(rep.Assigned().Replicas) > 1 && l.lifecycle.Isolated()
-}

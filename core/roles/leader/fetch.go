@@ -65,6 +65,7 @@ func (l *Leader) serveFetch(r *contract.Request) {
 		return
 	}
 	if r.Fetch.ReplicaID >= 0 {
+		l.noteContact(r.Fetch.ReplicaID)
 		a.ignored = l.updateFollowerFetchState(r.Fetch)
 	}
 	l.guardFetch(&a, func() {

@@ -39,6 +39,7 @@ type Leader struct {
 	alterPartition altering
 	bounds         boundsRequests
 	newLeaderUntil map[record.NodeID]contract.Instant // until when each follower's fetches use a short wait
+	contactMs      map[record.NodeID]int64            // when each follower last fetched
 	facts          partition.Facts                    // scratch space for onWritten and onDurable
 
 	throttled quota.Replicas

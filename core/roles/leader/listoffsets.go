@@ -101,8 +101,8 @@ func (l *Leader) listOffset(topic string, req *kmsg.ListOffsetsRequest, p *kmsg.
 	if req.ReplicaID == debuggingReplica && rep != nil && debuggable(rep, code) {
 		return listLocalOffset(rep, p.Timestamp, out)
 	}
-	if code == errcode.None && p.Timestamp == latestOffset && version >= 5 && l.schemasEndMayBeStale(topic, rep) {
-		code = errcode.OffsetNotAvailable
+	if code == errcode.None && p.Timestamp == latestOffset && req.ReplicaID < 0 && l.endMayBeStale(rep) {
+		code = offsetNotAvailable(version)
 	}
 	if out.ErrorCode = int16(code); code != errcode.None {
 		return nil
@@ -208,10 +208,14 @@ func listable(rep *replica.Replica, p *kmsg.ListOffsetsRequestTopicPartition, ve
 // Then nobody knows the latest offset, nor that there is no record of a time; one that is found
 // below it is the first.
 func unready(rep *replica.Replica, version int16) errcode.Code {
-	switch {
-	case rep.Ready():
+	if rep.Ready() {
 		return errcode.None
-	case version < 5:
+	}
+	return offsetNotAvailable(version)
+}
+
+func offsetNotAvailable(version int16) errcode.Code {
+	if version < 5 {
 		return errcode.LeaderNotAvailable
 	}
 	return errcode.OffsetNotAvailable

@@ -165,7 +165,7 @@ func (r *replicaView) lookUp(c *errorCauses, at int64, got, want *listedOffset) 
 	switch {
 	case at == latestTime:
 		c.must(lagging, unavailable)
-		c.may(r.rules().Schemas && r.has(CutOff), unavailable) // the schema registry relies on this offset
+		c.may(len(r.part.Replicas) > 1 && r.has(CutOff), unavailable) // another leader may have a later end
 		if want.Offset, want.LeaderEpoch = end, int32(r.part.LeaderEpoch); req.ReplicaID == -2 {
 			want.Offset = r.End
 		} else if req.IsolationLevel == 0 {

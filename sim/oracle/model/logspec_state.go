@@ -56,7 +56,6 @@ type LogTopicRules struct {
 	record.Policy
 	MinISR          int // 0 if nothing sets it
 	Deletes, Tiered bool
-	Schemas         bool // the schema registry uses it
 	Protected       bool // the broker's configuration forbids DeleteRecords
 }
 
