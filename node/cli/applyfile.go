@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"odradek/core/config"
@@ -23,7 +24,7 @@ const applyFileVariable = "ODRADEK_APPLY_FILE"
 const clusterStartTimeout = time.Minute
 
 // minApplyAttempts also applies to a single node. Its listeners are already open, so an attempt fails if a client
-// creates one of the topics automatically at the same time.
+// creates one of the resources at the same time.
 const minApplyAttempts = 3
 
 // CreateResources creates the missing resources of a file, and returns how many it has created.
@@ -45,6 +46,21 @@ func (b *Services) readApplyFile(cfg *config.Node, given *settings.Settings) (cr
 		return nil, UsageError{fmt.Errorf("%s: %w", applyFileVariable, err)}
 	}
 	return create, nil
+}
+
+// nodeOptions returns the options of a node that creates no topic automatically until createResources has returned.
+func (s *startup) nodeOptions() runtime.Options {
+	s.applying = new(atomic.Bool)
+	s.applying.Store(s.resources != nil)
+	options := s.options
+	options.DefersCreation = s.applying.Load
+	return options
+}
+
+func (s *startup) createResources(ctx context.Context, node *runtime.Node, log *slog.Logger) error {
+	err := s.resources.run(ctx, node, log)
+	s.applying.Store(err != nil || ctx.Err() != nil) // the node is then about to stop
+	return err
 }
 
 // run creates the resources through a running broker. It returns nil if a signal interrupts it.

@@ -9,6 +9,11 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib"
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
 	"odradek/node/runtime"
 )
 
@@ -26,6 +31,37 @@ func TestSingleNodeRetriesApplyFile(t *testing.T) {
 		defer func() { failure = nil }()
 		return 0, failure
 	}))
+	if err := end(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestApplyFilePrecedesAutomaticCreation(t *testing.T) {
+	var client *clientlib.Client
+	use := func() errcode.Code {
+		resp, err := client.Do(t.Context(), clientlib.Operation{Target: proto.Any(), OneTry: true,
+			Request: &kmsg.MetadataRequest{AllowAutoTopicCreation: true,
+				Topics: []kmsg.MetadataRequestTopic{{Topic: new("orders")}}}})
+		if err != nil {
+			t.Error(err)
+			return errcode.UnknownServerError
+		}
+		return errcode.Code(resp.(*kmsg.MetadataResponse).Topics[0].ErrorCode)
+	}
+	end, _ := serving(t, withResources(t, func(_ context.Context, at runtime.LocalEndpoint, _ func(string)) (
+		_ int, err error) {
+		if client, err = clientlib.New(clientlib.Config{Bootstrap: at.Address}); err != nil {
+			return 0, err
+		}
+		if code := use(); code != errcode.LeaderNotAvailable {
+			t.Errorf("before the file is applied, the result is %v", code)
+		}
+		return 0, nil
+	}))
+	if code := use(); code != errcode.None {
+		t.Errorf("after the file is applied, the result is %v", code)
+	}
+	client.Close()
 	if err := end(); err != nil {
 		t.Error(err)
 	}

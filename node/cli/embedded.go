@@ -216,7 +216,7 @@ func (a *embeddedServices) startHealing(b *Services, node *runtime.Node, log *sl
 func (s *startup) startServices(ctx context.Context, b *Services, a *embeddedServices, node *runtime.Node,
 	log *slog.Logger) error {
 	// The health check of compose-single.yaml relies on this order: if the registry responds, the resources exist.
-	if err := s.resources.run(ctx, node, log); err != nil || ctx.Err() != nil {
+	if err := s.createResources(ctx, node, log); err != nil || ctx.Err() != nil {
 		return err
 	}
 	if err := s.serveHTTP(b, a, node, log); err != nil {

@@ -184,7 +184,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	}
 	defer adm.Close()
 	logConfigWarnings(log, f.config, given, cfg)
-	options := checked.options
+	options := checked.nodeOptions()
 	options.Levels, options.FirstStart = levels, f.isFirstStart(given, cfg) // before openDirs creates the directory
 	defer checked.closeHTTP()
 	if err := checked.listenHTTP(&f.beside, &options); err != nil {

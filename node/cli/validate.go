@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"sync/atomic"
 
 	"odradek/core/config"
 	"odradek/internal/base/system"
@@ -23,6 +24,8 @@ type startup struct {
 	lake     Lake              // nil if the node writes no Iceberg tables
 
 	resources CreateResources // nil if the node creates none at its start
+	// applying is set until the resources exist. A client must not create one of their topics with default settings.
+	applying *atomic.Bool
 }
 
 // validate checks the flags and the settings of the process, and reads the files that they name. serve and doctor both

@@ -35,6 +35,7 @@ func (d *logDir) wrong(err error) error { return fmt.Errorf("log directory %s: %
 // their cluster.
 func (n *Node) identifyDirs(o Options, entries []config.Entry) (*contract.Boot, error) {
 	boot := &contract.Boot{NodeID: n.cfg.NodeID, Incarnation: newUUID(), Users: o.Users, Delegation: n.cfg.Delegation}
+	n.defersCreation = o.DefersCreation
 	n.schemas, boot.ValidatesSchemas = o.Schemas, o.Schemas != nil
 	boot.ComparesClocks = !o.Surroundings.TrustsClock
 	// Eviction keeps idle producers within their share. Active ones may exceed it, because they would wait forever.

@@ -78,6 +78,17 @@ func Metadata(v *View, req *kmsg.MetadataRequest, at api.Reached) *kmsg.Metadata
 	return response
 }
 
+// deferredMetadata reports the topics that a request would create as being created, so that the client retries.
+func deferredMetadata(v *View, req *kmsg.MetadataRequest, at api.Reached) *kmsg.MetadataResponse {
+	response := Metadata(v, req, at)
+	for i := range response.Topics {
+		if t := &response.Topics[i]; t.ErrorCode == int16(errcode.UnknownTopicOrPartition) && !t.IsInternal {
+			t.ErrorCode = int16(errcode.LeaderNotAvailable)
+		}
+	}
+	return response
+}
+
 // controller is the broker that clients send administrators' requests to. Any will do, for each sends them on: this one, if it takes part, else the first that does.
 func (v *View) controller(at api.Reached) record.NodeID {
 	first := record.NoNode

@@ -16,6 +16,9 @@ type View struct {
 	Self      record.NodeID
 	ClusterID string
 	Config    *config.Node
+
+	// DefersCreation reports whether topics must not be created automatically yet. It may be nil.
+	DefersCreation func() bool
 }
 
 // What everyone may do while nothing restricts it: a bit for each of Kafka's operations (AclOperation) that there are for a cluster and for a topic.
@@ -29,6 +32,9 @@ func Answer(v *View, body kmsg.Request, at api.Reached) (kmsg.Response, bool) {
 	switch req := body.(type) {
 	case *kmsg.MetadataRequest:
 		if v.Config.AutoCreateTopics && len(Missing(v.Image, req)) > 0 {
+			if v.DefersCreation != nil && v.DefersCreation() {
+				return deferredMetadata(v, req, at), true
+			}
 			return nil, false
 		}
 		return Metadata(v, req, at), true
