@@ -84,6 +84,9 @@ func sharesRetention(img *image.Image) (hasVoters bool) {
 	return hasVoters
 }
 
+// IsMixed reports whether a controller or a running broker belongs to Apache Kafka or to an earlier release.
+func IsMixed(img *image.Image) bool { return !sharesRetention(img) }
+
 // safestVote returns the values that delete only what all brokers would delete. The image must have a voter.
 func safestVote(img *image.Image) (safest retention) {
 	safest[policyIndex] = policyDeletes | policyCompacts

@@ -36,8 +36,8 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	readOnly := l.Committed.Mirrored(t.ID).ReadOnly()
 	part := partition.New(l.Self, t.Name, log, committed, settingsOf(l.NodeConfig(), t.Name, &cfg, readOnly))
 	rep := &Replica{Partition: part,
-		settings: settings{cfg.Policy.MaxMessageBytes, l.Committed.Config(image.ResourceTopic, t.Name), l.NodeConfig(),
-			readOnly},
+		settings: settings{cfg.Policy.MaxMessageBytes, cfg.PausedUntil,
+			l.Committed.Config(image.ResourceTopic, t.Name), l.NodeConfig(), readOnly},
 		loggedHangingOffset: record.NoOffset, Superseded: superseded, tierState: inStore}
 	rep.newCopy = o.LogStart == o.LogEnd
 	rep.KeepsSegments = o.KeepsSegments

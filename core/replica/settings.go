@@ -48,7 +48,7 @@ func (l *Logs) Configure(rep *Replica, facts *partition.Facts) (changed bool) {
 	rep.configs, rep.defaults, rep.readOnly = set, defaults, readOnly
 	l.configureHold(rep)
 	cfg, _ := config.StoredTopic(defaults, config.Entries(l.Committed, image.ResourceTopic, rep.Topic))
-	rep.MaxBatch = cfg.Policy.MaxMessageBytes
+	rep.MaxBatch, rep.PausedUntil = cfg.Policy.MaxMessageBytes, cfg.PausedUntil
 	rep.configureStored(defaults, rep.Topic, &cfg)
 	settings := settingsOf(defaults, rep.Topic, &cfg, readOnly)
 	if settings == rep.Settings {

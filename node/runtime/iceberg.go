@@ -18,9 +18,11 @@ import (
 type Tables interface {
 	Manage(*icebergmsg.Request) *icebergmsg.Response
 	Troubles() []trouble.Trouble
-	// Complete waits a few seconds until the tables of topics have all committed records. It returns a message for each
-	// topic whose table does not.
+	// Complete pauses the writes to topics, and waits a few seconds until their tables have all records. It returns a
+	// message for each topic whose table does not.
 	Complete(topics []string) (rejections map[string]string)
+	// ResumeWrites ends that pause for a topic that was not deleted.
+	ResumeWrites(topic string)
 }
 
 // SetTables connects the service with requests and health checks.
@@ -73,8 +75,21 @@ func (n *Node) completeTables(req *kmsg.DeleteTopicsRequest) request.After {
 	if img == nil {
 		return nil
 	}
-	if t := n.tables.Load(); t != nil {
-		return tableguard.Filter(req, img, (*t).Complete)
+	tables := n.tables.Load()
+	if tables == nil {
+		return tableguard.Filter(req, img, tableguard.WithoutWriter(img, n.cfg.NodeID))
 	}
-	return tableguard.Filter(req, img, tableguard.WithoutWriter(img, n.cfg.NodeID))
+	var completed []string
+	addRejections := tableguard.Filter(req, img, func(topics []string) map[string]string {
+		completed = topics
+		return (*tables).Complete(topics)
+	})
+	return func(resp kmsg.Response) {
+		if addRejections != nil {
+			addRejections(resp)
+		}
+		for _, topic := range tableguard.Kept(resp.(*kmsg.DeleteTopicsResponse), completed) {
+			(*tables).ResumeWrites(topic)
+		}
+	}
 }

@@ -34,7 +34,8 @@ var notDrawn = [...]struct{ reason, patterns string }{
 		cluster.* advertised.listeners listener.security.protocol.map inter.broker.listener.name config.providers
 		security.inter.broker.protocol tier.encryption.key.file authorizer.groups.claim.* http.proxy.*
 		authorizer.groups.certificate.attribute schema.registry.* client.telemetry.* telemetry.max.bytes
-		log.write.behind.enable log.dirs.ignore.case confluent.* schema.validation.payload self.healing.*`},
+		log.write.behind.enable log.dirs.ignore.case confluent.* schema.validation.payload self.healing.*
+		odradek.writes.paused.until`},
 	{"a feature or the cluster's generator draws them, because the workloads and oracles depend on the value",
 		`authorizer.* super.users auto.create.topics.enable controller.quorum.auto.join.enable internal.* backup.*
 		tier.url remote.log.storage.system.enable remote.storage.enable remote.log.copy.disable mirror.sources.dir

@@ -58,6 +58,18 @@ func Filter(req *kmsg.DeleteTopicsRequest, img *image.Image, complete Complete) 
 	}
 }
 
+// Kept returns those of the topics that a response has certainly not deleted.
+func Kept(resp *kmsg.DeleteTopicsResponse, topics []string) (kept []string) {
+	for _, t := range resp.Topics {
+		code := errcode.Code(t.ErrorCode)
+		mayBeDeleted := code == errcode.None || code == errcode.RequestTimedOut || code == errcode.NotController
+		if !mayBeDeleted && t.Topic != nil && slices.Contains(topics, *t.Topic) {
+			kept = append(kept, *t.Topic)
+		}
+	}
+	return kept
+}
+
 // WithoutWriter is the Complete of a node that does not run the Iceberg service. It rejects all topics with a table.
 func WithoutWriter(img *image.Image, self record.NodeID) Complete {
 	return func(topics []string) map[string]string {

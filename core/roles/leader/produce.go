@@ -146,6 +146,9 @@ func (l *Leader) tryAppend(rep *replica.Replica, pending *delayedProduce, b *rec
 	if code == errcode.None { // the batch may have waited for its coordinator
 		code, result.Message = l.rejectReadOnly(rep)
 	}
+	if code == errcode.None && l.Now.Wall < rep.PausedUntil {
+		code, result.Message = errcode.NotEnoughReplicas, "the topic is about to be deleted"
+	}
 	if code == errcode.None && !l.replica.AdmitsProducer(rep, b) {
 		code = errcode.NotEnoughReplicas // every client retries this error, and knows that nothing was stored
 		result.Message = "the broker's memory for producer state is full: reuse producers instead of creating new ones"

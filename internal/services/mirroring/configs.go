@@ -86,6 +86,7 @@ var configRules = map[string]configRule{
 
 	"follower.replication.throttled.replicas": ignoreConfig,
 	"leader.replication.throttled.replicas":   ignoreConfig,
+	"odradek.writes.paused.until":             ignoreConfig,
 	oldTimestampKey:                           ignoreConfig,
 }
 

@@ -1,14 +1,22 @@
 package icebergcmd_test
 
 import (
+	"context"
+	"encoding/json"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
+	"odradek/core/config"
 	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/internal/services/iceberg/manage"
+	"odradek/internal/testkit/need"
 	"odradek/internal/testkit/testcluster"
 )
 
@@ -29,6 +37,41 @@ func TestDeletionCompletesTheTable(t *testing.T) {
 	l.await("iceberg status t -o json", 0, `"rows": 3,`)
 }
 
+func TestDeletionPausesWrites(t *testing.T) {
+	l := start(t, 2, "auto.create.topics.enable=false")
+	l.run("topic create t --replica-assignment 2:1" + raw)
+	l.run("produce t", "a")
+	l.expectRows(1)
+	client, err := clientlib.New(l.clientConfig())
+	l.check(err)
+	defer client.Close()
+	producer, err := client.NewProducer(clientlib.ProducerConfig{})
+	l.check(err)
+	ctx, stop := context.WithCancel(t.Context())
+	var acknowledged atomic.Int64
+	var writing sync.WaitGroup
+	writing.Go(func() {
+		for ctx.Err() == nil {
+			if _, err := producer.ProduceWait(ctx, &clientlib.Message{Topic: "t", Value: []byte("b")}); err == nil {
+				acknowledged.Add(1)
+			}
+		}
+	})
+	need.Eventually(t, "the producer writes", func() bool { return acknowledged.Load() > 0 })
+	l.await("topic delete t", 0, "t")
+	stop()
+	writing.Wait()
+	l.run("topic create t" + raw)
+	l.await("iceberg status t -o json", 10, `"state": "stopped"`)
+	l.run("iceberg resume t --yes")
+	l.await("iceberg status t -o json", 0, `"state": "running"`)
+	var status manage.Status
+	l.check(json.Unmarshal([]byte(l.run("iceberg status t --wait -o json")), &status))
+	if want := 1 + acknowledged.Load(); status.Rows < want {
+		t.Errorf("the table has %d rows, but %d records were acknowledged", status.Rows, want)
+	}
+}
+
 func TestDeletionKeepsATopicWhoseTableIsIncomplete(t *testing.T) {
 	l := start(t, 1)
 	l.run("topic create t other" + raw)
@@ -46,6 +89,10 @@ func TestDeletionKeepsATopicWhoseTableIsIncomplete(t *testing.T) {
 	if !strings.Contains(*kept.ErrorMessage, "may lack records (the table has the topic ID") {
 		t.Errorf("got %s", *kept.ErrorMessage)
 	}
+	need.Eventually(t, "the writes resume", func() bool {
+		_, isPaused := l.nodes.Node(1).Image().ConfigValue(image.ResourceTopic, "t", config.WritesPausedKey)
+		return !isPaused
+	})
 	const turnOff = "topic alter t -c odradek.iceberg.mode=off"
 	code, _, log := l.try("topic delete t")
 	if code == 0 || !strings.Contains(log, "odradek "+turnOff) || strings.Contains(log, "--wait") {

@@ -20,7 +20,7 @@ const (
 
 // Complete implements runtime.Tables. It asks each table's writer for a commit, as odradek iceberg status --wait does.
 func (s *service) Complete(topics []string) (rejections map[string]string) {
-	start, tables := time.Now(), s.writtenTables(topics)
+	tables := s.writtenTables(topics)
 	ctx, cancel := context.WithTimeout(s.lifetime, completionWait)
 	defer cancel()
 	var waits sync.WaitGroup
@@ -28,7 +28,11 @@ func (s *service) Complete(topics []string) (rejections map[string]string) {
 	for i := 0; i < len(tables) && slots.acquire(ctx); i++ {
 		waits.Go(func() {
 			defer slots.release()
-			complete[i] = manage.Await(ctx, s.client, &tables[i], start) && tables[i].State == manage.Running
+			if err := s.pauseWrites(ctx, tables[i].Topic); err != nil {
+				tables[i].Reason = "cannot pause the writes to the topic: " + err.Error()
+				return
+			}
+			complete[i] = manage.Await(ctx, s.client, &tables[i], time.Now()) && tables[i].State == manage.Running
 		})
 	}
 	waits.Wait()
