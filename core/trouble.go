@@ -1,8 +1,11 @@
 package core
 
 import (
+	"slices"
+
 	"odradek/core/config"
 	"odradek/core/env"
+	"odradek/core/image"
 	"odradek/core/replica"
 	"odradek/core/roles/shards"
 )
@@ -25,7 +28,7 @@ type Trouble struct {
 	GroupsFull    bool   // the share of memory for groups and offsets is used up
 	RejectsGroups string // describes a client whose new groups are rejected, if there is one
 
-	MissingTopics [len(config.Coordinators)]shards.MissingTopic // see shards.Host.MissingTopics
+	FailedTopics [len(config.Coordinators)]shards.MissingTopic // see shards.Host.FailedTopics
 }
 
 // Trouble returns the current problems of this node. It must be called between Steps.
@@ -39,12 +42,24 @@ func (c *Core) Trouble() Trouble {
 		t.Fenced, t.Paused = !ok || b.Fenced, c.DeletionsPaused()
 		t.DelaysProducers, t.MayHaveLosses = c.replica.DelaysProducers(), c.replica.MayHaveLosses()
 		t.GroupsFull, t.RejectsGroups = c.shards.GroupBudget().Full(), c.shards.GroupBudget().Rejects(c.NowMs())
-		t.MissingTopics = c.shards.MissingTopics()
+		t.FailedTopics = c.shards.FailedTopics()
 	}
 	for i := range c.logdir.Dirs {
 		t.Full = t.Full || c.logdir.Dirs[i].Full && !c.logdir.Dirs[i].Failed
 	}
 	return t
+}
+
+// MissingTopics lists the internal topics that a broker with this configuration and metadata cannot create.
+func (t *Trouble) MissingTopics(n *config.Node, img *image.Image) []shards.MissingTopic {
+	list := shards.OversizedTopics(n, img)
+	for _, failed := range t.FailedTopics {
+		isListed := slices.ContainsFunc(list, func(m shards.MissingTopic) bool { return m.Topic == failed.Topic })
+		if failed.Topic != "" && !isListed {
+			list = append(list, failed)
+		}
+	}
+	return list
 }
 
 // LostRanges returns the replicas that have lost offsets. It must be called between Steps.

@@ -139,7 +139,8 @@ func TestDisablingFeatureClearsELR(t *testing.T) {
 	w := clusterAtVersion(t, 29)
 	w.take([]image.Record{&image.ConfigRecord{ResourceType: image.ResourceBroker, ResourceName: "2", Name: "min.insync.replicas", Value: kmsg.StringPtr("1")}})
 	on, why := w.update(upgrade, elr, 1)
-	if w.take(on); why != "" || len(w.img.Config(image.ResourceBroker, "2")) != 0 || len(w.img.Config(image.ResourceBroker, "")) != 0 {
+	if w.take(on); why != "" || len(w.img.Config(image.ResourceBroker, "2")) != 0 ||
+		len(w.img.Config(image.ResourceBroker, "")) != 0 {
 		t.Fatalf("on: %q; min.insync.replicas is %v of broker 2 and %v of all", why, w.img.Config(image.ResourceBroker, "2"), w.img.Config(image.ResourceBroker, ""))
 	}
 	part := &image.PartitionRecord{TopicID: record.UUID{5}, Replicas: []record.NodeID{1, 2}, Elr: []record.NodeID{1, 2}, Leader: record.NoNode}

@@ -1,6 +1,7 @@
 package runtime
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -34,7 +35,7 @@ type health struct {
 
 	groupsFull atomic.Pointer[string] // core.Trouble.RejectsGroups, or nil unless GroupsFull is set
 
-	missingTopics atomic.Pointer[[]trouble.Trouble] // from core.Trouble.MissingTopics
+	latest atomic.Pointer[core.Trouble] // a copy of last for other goroutines; nil until that first changes
 
 	demotion atomic.Pointer[demotion.Status]
 	busiest  busiest
@@ -79,13 +80,7 @@ func (h *health) update(t core.Trouble) {
 	} else {
 		h.groupsFull.Store(nil)
 	}
-	var missing []trouble.Trouble
-	for _, m := range t.MissingTopics {
-		if m.Topic != "" {
-			missing = append(missing, trouble.MissingInternalTopic(m.Topic, m.Reason, m.Effect))
-		}
-	}
-	h.missingTopics.Store(&missing)
+	h.latest.Store(new(t))
 	h.last = t
 }
 
@@ -161,8 +156,10 @@ func (n *Node) reportedTroubles() (list []trouble.Trouble) {
 	for _, d := range config.RetentionDisputes(n.Image()) {
 		list = append(list, trouble.DisputedRetention(d.Key, d.Applied, d.Votes))
 	}
-	if missing := n.health.missingTopics.Load(); missing != nil {
-		list = append(list, *missing...)
+	if n.cfg.Broker {
+		for _, m := range cmp.Or(n.health.latest.Load(), new(core.Trouble)).MissingTopics(n.cfg, n.Image()) {
+			list = append(list, trouble.MissingInternalTopic(m.Topic, m.Reason, m.Effect))
+		}
 	}
 	if n.health.delaysProducers.Load() {
 		list = append(list, trouble.DelaysProducers(int32(n.cfg.NodeID)))

@@ -38,7 +38,6 @@ type Host struct {
 	builder    record.Builder
 	producing  producerIDs
 	groups     groupState
-	shortages  brokerShortages
 
 	endedShareWrites int64 // the writes of share coordinators that this node no longer leads
 }

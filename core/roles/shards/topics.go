@@ -63,45 +63,30 @@ const creationFailureMs = 30_000
 // MissingTopic describes an internal topic that does not exist and cannot be created.
 type MissingTopic struct{ Topic, Reason, Effect string }
 
-// MissingTopics returns an entry for each kind of coordinator. It is empty unless the topic is missing, and needs more
-// brokers than the cluster has or has recently failed to be created.
-func (h *Host) MissingTopics() (list [len(config.Coordinators)]MissingTopic) {
-	if h.shortages.of != h.Committed {
-		h.shortages = brokerShortages{h.Committed, h.findShortages()}
-	}
+// FailedTopics returns an entry for each kind of coordinator. It is empty unless the creation of the topic has recently
+// failed.
+func (h *Host) FailedTopics() (list [len(config.Coordinators)]MissingTopic) {
 	for kind := range list {
-		of, why := &h.byKind[kind], h.shortages.reasons[kind]
-		if why == "" && of.whyNotCreated != "" {
-			if _, exists := h.Committed.Topic(of.topic); exists || h.NowMs()-of.notCreatedMs > creationFailureMs {
-				of.whyNotCreated = ""
-			}
-			why = of.whyNotCreated
+		of := &h.byKind[kind]
+		if of.whyNotCreated == "" || h.NowMs()-of.notCreatedMs > creationFailureMs {
+			continue
 		}
-		if why != "" {
-			list[kind] = MissingTopic{of.topic, why, of.noService}
+		if _, exists := h.Committed.Topic(of.topic); !exists {
+			list[kind] = MissingTopic{of.topic, of.whyNotCreated, of.noService}
 		}
 	}
 	return list
 }
 
-// brokerShortages caches the result of findShortages for one image.
-type brokerShortages struct {
-	of      *image.Image
-	reasons [len(config.Coordinators)]string
-}
-
-// findShortages explains for each missing internal topic that its stated replication factor is too high, if it is.
-func (h *Host) findShortages() (reasons [len(config.Coordinators)]string) {
-	for kind := range config.Coordinators {
-		c := &config.Coordinators[kind]
-		size := c.Size(h.Config)
-		if _, exists := h.Committed.Topic(c.Topic); exists || size.ReplicasAreDefaults {
-			continue
-		}
-		if brokers := config.PlaceableBrokers(h.Committed); int(size.Replicas) > brokers {
-			reasons[kind] = fmt.Sprintf("%s is %d, but the number of brokers is %d", c.ReplicasKey, size.Replicas,
-				brokers)
+// OversizedTopics lists the missing internal topics for which a broker states more replicas than there are brokers.
+func OversizedTopics(n *config.Node, img *image.Image) (list []MissingTopic) {
+	brokers := config.PlaceableBrokers(img)
+	for kind, c := range config.Coordinators {
+		size := c.Size(n)
+		if _, exists := img.Topic(c.Topic); !exists && !size.ReplicasAreDefaults && int(size.Replicas) > brokers {
+			reason := fmt.Sprintf("%s is %d, but the number of brokers is %d", c.ReplicasKey, size.Replicas, brokers)
+			list = append(list, MissingTopic{c.Topic, reason, kinds[kind].noService})
 		}
 	}
-	return reasons
+	return list
 }

@@ -13,7 +13,8 @@ import (
 
 func TestACLsBindNodeWhateverItOmits(t *testing.T) {
 	img, err := image.Empty().Replay([]image.Record{
-		&image.RegisterBrokerRecord{BrokerID: 2, Features: []image.FeatureRange{{Name: CredentialGroupsFeature, Max: 1}}},
+		&image.RegisterBrokerRecord{BrokerID: 2,
+			Features: []image.FeatureRange{{Name: CredentialGroupsFeature, Max: 1}}},
 		&image.AccessControlEntryRecord{ID: record.UUID{1}, ResourceType: int8(kmsg.ACLResourceTypeTopic),
 			ResourceName: "t", PatternType: int8(kmsg.ACLResourcePatternTypeLiteral), Principal: "Group:g", Host: "*",
 			Operation: int8(kmsg.ACLOperationRead), PermissionType: int8(kmsg.ACLPermissionTypeDeny)}},
