@@ -59,7 +59,7 @@ func TestKeysAreKafkas(t *testing.T) {
 	}
 	differ["follower.fetch.last.tiered.offset.enable"] = "a new replica copies about one segment"
 	ourFamilies := []string{"authorizer.groups.", "backup.", "http.proxy.", "mirror.", "schema.registry.", "tier.",
-		"topic.policy.", "iceberg."}
+		"topic.policy.", "iceberg.", AuthorizerEnableKey}
 	kafkas := map[string][]string{}
 	for line := range strings.Lines(kafkaKeys) {
 		if fields := strings.Fields(line); len(fields) > 1 {

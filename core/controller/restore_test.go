@@ -108,7 +108,11 @@ func TestRestoreRejects(t *testing.T) {
 }
 
 func TestRestoreNeverOverwritesSettings(t *testing.T) {
-	w := newTierCluster(t, withStore)
+	w := newWorld(t, false)
+	w.take([]image.Record{&image.RegisterControllerRecord{ControllerID: 1,
+		Features: append(image.Supported(), tierSupport)}})
+	w.s.Config.Authorizer = true // the settings include an ACL
+	w.restartWith(withStore, 1, 2)
 	settings := func(n byte) []image.Record {
 		value, user := "100"+string('0'+n), "alice"
 		return []image.Record{

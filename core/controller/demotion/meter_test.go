@@ -99,7 +99,8 @@ func TestReportWithoutCatchUpIsValid(t *testing.T) {
 	var tags kmsg.Tags
 	(&Report{Disks: []Disk{{}}}).AddTo(&tags)
 	data, _ := api.Tagged(&tags, tag)
-	if tags.Set(tag, data[:len(data)-1]); ReportIn(&tags) == nil {
+	const laterFields = 1 + 8 // Disk.CatchesUp and Report.Unsecured
+	if tags.Set(tag, data[:len(data)-laterFields]); ReportIn(&tags) == nil {
 		t.Error("a report of release 0.7.0 is rejected")
 	}
 }

@@ -14,7 +14,8 @@ func TestOverriddenSettings(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, layout{controllers: []int{1}, brokers: []int{2}})
 	broker := c.nodes[2]
-	broker.mustCLI("config", "alter", "--brokers", "log.flush.interval.messages=1000", "log.retention.ms=90000000")
+	broker.mustCLI("config", "alter", "--brokers", "log.flush.interval.messages=1000", "log.retention.ms=90000000",
+		"min.insync.replicas=1")
 	broker.mustCLI("config", "alter", "--broker", "2", "log.cleanup.policy=compact", "cordoned.log.dirs="+broker.Data)
 	broker.set("min.insync.replicas=2", "log.flush.interval.messages=1", "log.retention.hours=-1",
 		"log.cleanup.policy=compact,delete", "cordoned.log.dirs=")
