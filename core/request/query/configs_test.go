@@ -23,7 +23,7 @@ func TestDescribeConfigs(t *testing.T) {
 	value := "7"
 	v.Image, _ = v.Image.Replay([]image.Record{&image.ConfigRecord{ResourceType: image.ResourceTopic, ResourceName: "t", Name: "retention.ms", Value: &value}}, image.At{Offset: 6})
 	topic := describe(v, kmsg.ConfigResourceTypeTopic, "t")
-	if topic.ErrorCode != 0 || len(topic.Configs) != len(config.TopicKeys)-13 { // Internal keys are not listed
+	if topic.ErrorCode != 0 || len(topic.Configs) != len(config.TopicKeys)-14 { // Internal keys are not listed
 		t.Fatalf("%d of %d configs, %v", len(topic.Configs), len(config.TopicKeys), errcode.Code(topic.ErrorCode))
 	}
 	for _, c := range topic.Configs {
@@ -46,7 +46,7 @@ func TestDescribeConfigs(t *testing.T) {
 	}
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "t", ConfigNames: []string{}}}
-	if all := DescribeConfigs(v, req).Resources[0]; len(all.Configs) != len(config.TopicKeys)-13 {
+	if all := DescribeConfigs(v, req).Resources[0]; len(all.Configs) != len(config.TopicKeys)-14 {
 		t.Errorf("no name is every name; %d configs", len(all.Configs))
 	}
 	for _, c := range describe(v, kmsg.ConfigResourceTypeBroker, "1").Configs {
