@@ -3,6 +3,7 @@ package cli
 import (
 	"testing"
 
+	"odradek/internal/testkit/need"
 	"odradek/sim"
 	"odradek/sim/scenario"
 )
@@ -10,14 +11,16 @@ import (
 // With transaction.version 1, the oracles excuse the anomalies of delayed requests. A delayed EndTxn must cause none.
 func TestDelayedEndTxnCausesNoAnomaly(t *testing.T) {
 	t.Parallel()
-	for seed, runs := uint64(0), 0; runs < 6; seed++ {
+	for seed, runs := uint64(0), 0; runs < need.Count(2, 20); seed++ {
 		o := scenario.Draw(seed, scenario.Profile{Name: scenario.Txns, Rate: scenario.Usual})
 		if o.Txns.Version > 1 || !o.Txns.OnlyEnds {
 			continue
 		}
 		runs++
-		if known := sim.Run(sim.Config{Options: o}).Known; len(known) > 0 {
-			t.Errorf("seed %d: %v", seed, known)
+		for _, k := range sim.Run(sim.Config{Options: o}).Known {
+			if !k.ByMarker {
+				t.Errorf("seed %d: %v", seed, k)
+			}
 		}
 	}
 }

@@ -72,6 +72,7 @@ type txnAttempt struct {
 	commitSent      bool // the application requested the commit
 	finished        bool // the application has moved on
 	affectedByDelay bool // a delayed request may have affected it
+	endedByMarker   bool // a delayed marker of an earlier transaction has ended it
 	mayRepeat       bool // one of its requests was delayed for longer than producer.id.expiration.ms
 	outcome         txnOutcome
 }

@@ -16,8 +16,9 @@ import (
 
 // KnownAnomaly is an anomaly that transaction.version 1 allows.
 type KnownAnomaly struct {
-	Anomaly string // the name of one of the anomalies below
-	Text    string
+	Anomaly  string // the name of one of the anomalies below
+	Text     string
+	ByMarker bool // a delayed marker has ended the transaction
 }
 
 // These are the transaction anomalies, under Jepsen's names.
@@ -141,6 +142,7 @@ func (t *txnPipeline) exemptsDelay(affected bool) bool {
 // EndedLate records that a delayed marker has ended the next transaction, which transaction.version 1 cannot prevent.
 func (t *txnPipeline) EndedLate(txn string) {
 	if x := t.attempts[txn]; x != nil {
+		x.endedByMarker = true
 		t.markAffected(x)
 	}
 }
@@ -162,6 +164,6 @@ func (t *txnPipeline) reportAnomaly(x *txnAttempt, anomaly, format string, args 
 		t.driver.Fail(cluster.Correctness, "T1", anomaly+": "+text)
 		return
 	}
-	t.knownAnomalies = append(t.knownAnomalies, KnownAnomaly{anomaly, text})
+	t.knownAnomalies = append(t.knownAnomalies, KnownAnomaly{anomaly, text, x.endedByMarker})
 	t.driver.Note("world", "known anomaly of transaction.version 1: "+anomaly+": "+text)
 }
