@@ -2,8 +2,11 @@ package cli
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
+	"io"
 	"log/slog"
+	"net"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,8 +14,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/clientlib"
-	"odradek/clientlib/proto"
 	"odradek/core/errcode"
 	"odradek/node/runtime"
 )
@@ -36,32 +37,44 @@ func TestSingleNodeRetriesApplyFile(t *testing.T) {
 	}
 }
 
-func TestApplyFilePrecedesAutomaticCreation(t *testing.T) {
-	var client *clientlib.Client
-	use := func() errcode.Code {
-		resp, err := client.Do(t.Context(), clientlib.Operation{Target: proto.Any(), OneTry: true,
-			Request: &kmsg.MetadataRequest{AllowAutoTopicCreation: true,
-				Topics: []kmsg.MetadataRequestTopic{{Topic: new("orders")}}}})
-		if err != nil {
-			t.Error(err)
-			return errcode.UnknownServerError
-		}
-		return errcode.Code(resp.(*kmsg.MetadataResponse).Topics[0].ErrorCode)
+// useTopic sends the Metadata request with which a producer creates a topic.
+func useTopic(address, topic string) (errcode.Code, error) {
+	conn, err := net.Dial("tcp", address)
+	if err != nil {
+		return 0, err
 	}
-	end, _ := serving(t, withResources(t, func(_ context.Context, at runtime.LocalEndpoint, _ func(string)) (
-		_ int, err error) {
-		if client, err = clientlib.New(clientlib.Config{Bootstrap: at.Address}); err != nil {
-			return 0, err
-		}
-		if code := use(); code != errcode.LeaderNotAvailable {
-			t.Errorf("before the file is applied, the result is %v", code)
+	defer conn.Close()
+	req := &kmsg.MetadataRequest{Version: 1, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}
+	if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, req, 1)); err != nil {
+		return 0, err
+	}
+	var header struct{ Size, Correlation int32 }
+	if err := binary.Read(conn, binary.BigEndian, &header); err != nil {
+		return 0, err
+	}
+	body, resp := make([]byte, header.Size-4), &kmsg.MetadataResponse{Version: 1}
+	if _, err := io.ReadFull(conn, body); err != nil {
+		return 0, err
+	}
+	if err := resp.ReadFrom(body); err != nil {
+		return 0, err
+	}
+	return errcode.Code(resp.Topics[0].ErrorCode), nil
+}
+
+func TestApplyFilePrecedesAutomaticCreation(t *testing.T) {
+	var address string
+	create := func(_ context.Context, at runtime.LocalEndpoint, _ func(string)) (int, error) {
+		address = at.Address
+		if code, err := useTopic(address, "orders"); code != errcode.LeaderNotAvailable {
+			t.Errorf("before the file is applied, the result is %v, %v", code, err)
 		}
 		return 0, nil
-	}))
-	if code := use(); code != errcode.None {
-		t.Errorf("after the file is applied, the result is %v", code)
 	}
-	client.Close()
+	end, _ := serving(t, withResources(t, create))
+	if code, err := useTopic(address, "orders"); code != errcode.None || err != nil {
+		t.Errorf("after the file is applied, the result is %v, %v", code, err)
+	}
 	if err := end(); err != nil {
 		t.Error(err)
 	}

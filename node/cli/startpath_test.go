@@ -30,7 +30,7 @@ var serveOnly = map[string]struct {
 	"cli.listen":              {3, "binds the registry's port; probeAddress predicts the result"},
 	"cli.serveHTTP":           {2, "passes on the error of launch"},
 	"cli.startServices":       {5, "passes on the errors of the apply file, serveHTTP and startTables"},
-	"cli.createResources":     {1, "passes on the error of run"},
+	"cli.createResources":     {2, "passes on the error of run"},
 	"cli.run":                 {3, "needs the running node; readApplyFile has checked the file and the credentials"},
 	"cli.retry":               {2, "passes on what the running cluster answers to the apply file"},
 	"cli.startTables":         {2, "openLake has checked the credentials that the writers need"},

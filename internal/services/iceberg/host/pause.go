@@ -123,7 +123,7 @@ func (s *service) ResumeWrites(topic string) {
 		if len(s.writtenTables([]string{topic})) == 0 || !s.canPause() {
 			return
 		}
-		ctx, cancel := context.WithTimeout(s.lifetime, pauseTime) // the pause is over by then in any case
+		ctx, cancel := s.client.WithTimeout(s.lifetime, pauseTime) // the pause is over by then in any case
 		defer cancel()
 		_ = s.client.Admin().AlterConfigs(ctx, clientlib.TopicResource(topic), false,
 			clientlib.ConfigChange{Name: config.WritesPausedKey, Op: clientlib.ConfigDelete})
