@@ -61,7 +61,7 @@ func TestRun(t *testing.T) {
 	}
 	list = Run(target(t, "log.dirs="+dir, "listeners=PLAINTEXT://0.0.0.0:1,CONTROLLER://127.0.0.1:2",
 		"advertised.listeners=PLAINTEXT://"+free[0], "controller.listener.names=CONTROLLER",
-		"controller.quorum.voters=1@127.0.0.1:2,2@127.0.0.1:3", "log.retention.ms=5"))
+		"controller.quorum.voters=1@127.0.0.1:2,2@127.0.0.1:3", "log.retention.ms=5", "default.replication.factor=1"))
 	for check, text := range map[string]string{"address": "nothing is listening at the advertised address " + free[0],
 		"logins": "other machines can connect to PLAINTEXT", "replicas": "one replica although there are 2 nodes",
 		"durability": "log.retention.ms=5"} {
