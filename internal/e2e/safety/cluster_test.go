@@ -47,6 +47,7 @@ func newCluster(t *testing.T, l layout) *cluster {
 				n.Flags = append(n.Flags, fmt.Sprintf("--first-voter=%d", l.controllers[0]))
 			}
 		}
+		n.set("min.insync.replicas=1") // many scenarios write with one replica of three; the others override it
 		n.set(l.settings...)
 	}
 	return c
