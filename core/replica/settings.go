@@ -20,6 +20,7 @@ func settingsOf(node *config.Node, topic string, cfg *config.Topic, readOnly boo
 		cfg = &kept
 	}
 	return partition.Settings{FlushMessages: cfg.FlushMessages, FlushMs: cfg.FlushMs, MinInsync: cfg.MinInsync,
+		MinInsyncUnset: cfg.MinInsyncUnset,
 		Roll: stream.RollLimits{Bytes: cfg.SegmentBytes, Ms: cfg.SegmentMs,
 			Index: stream.IndexLimits{Interval: cfg.IndexInterval, Bytes: cfg.IndexBytes}},
 		JitterMs: cfg.SegmentJitterMs, DeleteDelayMs: cfg.DeleteDelayMs,
@@ -47,7 +48,7 @@ func (l *Logs) Configure(rep *Replica, facts *partition.Facts) (changed bool) {
 	rep.configs, rep.defaults, rep.readOnly = set, defaults, readOnly
 	l.configureHold(rep)
 	cfg, _ := config.StoredTopic(defaults, config.Entries(l.Committed, image.ResourceTopic, rep.Topic))
-	rep.MaxBatch = cfg.Policy.MaxMessageBytes
+	rep.MaxBatch, rep.PausedUntil = cfg.Policy.MaxMessageBytes, cfg.PausedUntil
 	rep.configureStored(defaults, rep.Topic, &cfg)
 	settings := settingsOf(defaults, rep.Topic, &cfg, readOnly)
 	if settings == rep.Settings {

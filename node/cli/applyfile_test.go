@@ -2,13 +2,19 @@ package cli
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
+	"io"
 	"log/slog"
+	"net"
 	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
 	"odradek/node/runtime"
 )
 
@@ -26,6 +32,49 @@ func TestSingleNodeRetriesApplyFile(t *testing.T) {
 		defer func() { failure = nil }()
 		return 0, failure
 	}))
+	if err := end(); err != nil {
+		t.Error(err)
+	}
+}
+
+// useTopic sends the Metadata request with which a producer creates a topic.
+func useTopic(address, topic string) (errcode.Code, error) {
+	conn, err := net.Dial("tcp", address)
+	if err != nil {
+		return 0, err
+	}
+	defer conn.Close()
+	req := &kmsg.MetadataRequest{Version: 1, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}
+	if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, req, 1)); err != nil {
+		return 0, err
+	}
+	var header struct{ Size, Correlation int32 }
+	if err := binary.Read(conn, binary.BigEndian, &header); err != nil {
+		return 0, err
+	}
+	body, resp := make([]byte, header.Size-4), &kmsg.MetadataResponse{Version: 1}
+	if _, err := io.ReadFull(conn, body); err != nil {
+		return 0, err
+	}
+	if err := resp.ReadFrom(body); err != nil {
+		return 0, err
+	}
+	return errcode.Code(resp.Topics[0].ErrorCode), nil
+}
+
+func TestApplyFilePrecedesAutomaticCreation(t *testing.T) {
+	var address string
+	create := func(_ context.Context, at runtime.LocalEndpoint, _ func(string)) (int, error) {
+		address = at.Address
+		if code, err := useTopic(address, "orders"); code != errcode.LeaderNotAvailable {
+			t.Errorf("before the file is applied, the result is %v, %v", code, err)
+		}
+		return 0, nil
+	}
+	end, _ := serving(t, withResources(t, create))
+	if code, err := useTopic(address, "orders"); code != errcode.None || err != nil {
+		t.Errorf("after the file is applied, the result is %v, %v", code, err)
+	}
 	if err := end(); err != nil {
 		t.Error(err)
 	}

@@ -38,8 +38,9 @@ import (
 	"odradek/node/settings"
 )
 
-// stopTimeout bounds a clean stop.
-const stopTimeout = 30 * time.Second
+// stopTimeout bounds a clean stop. It includes up to 37 seconds for the handover to slow followers, and is shorter
+// than the grace period of the systemd unit and the Helm chart.
+const stopTimeout = 55 * time.Second
 
 // serveFlags say where the configuration lies.
 type serveFlags struct {
@@ -183,7 +184,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	}
 	defer adm.Close()
 	logConfigWarnings(log, f.config, given, cfg)
-	options := checked.options
+	options := checked.nodeOptions()
 	options.Levels, options.FirstStart = levels, f.isFirstStart(given, cfg) // before openDirs creates the directory
 	defer checked.closeHTTP()
 	if err := checked.listenHTTP(&f.beside, &options); err != nil {

@@ -1,6 +1,7 @@
 package runtime
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -33,6 +34,8 @@ type health struct {
 	deletionsPaused, delaysProducers atomic.Bool // see core.Trouble
 
 	groupsFull atomic.Pointer[string] // core.Trouble.RejectsGroups, or nil unless GroupsFull is set
+
+	latest atomic.Pointer[core.Trouble] // a copy of last for other goroutines; nil until that first changes
 
 	demotion atomic.Pointer[demotion.Status]
 	busiest  busiest
@@ -77,6 +80,7 @@ func (h *health) update(t core.Trouble) {
 	} else {
 		h.groupsFull.Store(nil)
 	}
+	h.latest.Store(new(t))
 	h.last = t
 }
 
@@ -151,6 +155,11 @@ func (n *Node) reportedTroubles() (list []trouble.Trouble) {
 		n.health.losses.list(), n.policyTroubles(), n.tableTroubles(), n.clockTroubles(), n.inodeTroubles())
 	for _, d := range config.RetentionDisputes(n.Image()) {
 		list = append(list, trouble.DisputedRetention(d.Key, d.Applied, d.Votes))
+	}
+	if n.cfg.Broker {
+		for _, m := range cmp.Or(n.health.latest.Load(), new(core.Trouble)).MissingTopics(n.cfg, n.Image()) {
+			list = append(list, trouble.MissingInternalTopic(m.Topic, m.Reason, m.Effect))
+		}
 	}
 	if n.health.delaysProducers.Load() {
 		list = append(list, trouble.DelaysProducers(int32(n.cfg.NodeID)))

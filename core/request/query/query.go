@@ -16,6 +16,9 @@ type View struct {
 	Self      record.NodeID
 	ClusterID string
 	Config    *config.Node
+
+	// DefersCreation reports whether topics must not be created automatically yet. It may be nil.
+	DefersCreation func() bool
 }
 
 // What everyone may do while nothing restricts it: a bit for each of Kafka's operations (AclOperation) that there are for a cluster and for a topic.
@@ -29,6 +32,9 @@ func Answer(v *View, body kmsg.Request, at api.Reached) (kmsg.Response, bool) {
 	switch req := body.(type) {
 	case *kmsg.MetadataRequest:
 		if v.Config.AutoCreateTopics && len(Missing(v.Image, req)) > 0 {
+			if v.DefersCreation != nil && v.DefersCreation() {
+				return deferredMetadata(v, req, at), true
+			}
 			return nil, false
 		}
 		return Metadata(v, req, at), true
@@ -57,9 +63,9 @@ func Answer(v *View, body kmsg.Request, at api.Reached) (kmsg.Response, bool) {
 	case *kmsg.DescribeACLsRequest:
 		return DescribeACLs(v, req), true
 	case *kmsg.CreateACLsRequest:
-		return CreateACLs(req), !v.Config.Authorizer // else it is the controller's
+		return CreateACLs(req), !v.Config.ManagesACLs() // else it is the controller's
 	case *kmsg.DeleteACLsRequest:
-		return DeleteACLs(req), !v.Config.Authorizer
+		return DeleteACLs(req), !v.Config.ManagesACLs()
 	}
 	return nil, false
 }
