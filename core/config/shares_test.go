@@ -26,7 +26,7 @@ func TestShareGroupOf(t *testing.T) {
 		}
 		want := ShareGroup{SessionMs: 45_000, HeartbeatMs: 5000, AssignMs: 1000, LockMs: 15_000, DeliveryLimit: 3,
 			MaxLocks: 300, Reset: ResetByDuration, ResetMs: 60_000, DeadLetterTopic: topic, BackoffMs: 400_000,
-			BackoffMaxMs: 400_000, WindowUnfinished: true}
+			BackoffMaxMs: 400_000, WindowUnfinished: true, DeadLetterRequired: true}
 		if got := ShareGroupOf(node, img, "g"); got != want {
 			t.Errorf("level %d: got %+v, want %+v", level, got, want)
 		}

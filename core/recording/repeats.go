@@ -171,7 +171,8 @@ func hasOtherFields(ev *contract.Event) bool {
 	return ev.Slot.Dir != 0 || ev.Slot.Name != "" || ev.Version != 0 || ev.Job != 0 || ev.Dir != 0 || ev.Free != 0 ||
 		ev.Reason != "" || ev.Boot != nil || ev.Opened != nil || ev.Located != nil || ev.Loaded != nil ||
 		ev.Compacted != nil || ev.Swapped != nil || ev.Moved != nil || ev.Scrubbed != nil || ev.Mended != nil ||
-		ev.Call != 0 || ev.Answer != nil || ev.Frame != 0 || ev.Sound || ev.Tier != nil || ev.TableHold != nil
+		ev.Call != 0 || ev.Answer != nil || ev.Frame != 0 || ev.Sound || ev.Tier != nil || ev.TableHold != nil ||
+		ev.Displaced != nil
 }
 
 // senderOf returns the sender whose request an event repeats, or nil if it is not a repeat.

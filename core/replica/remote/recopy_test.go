@@ -18,7 +18,7 @@ func TestCorruptReplicaWaitsForTheStoreUnlessProducersNeedIt(t *testing.T) {
 		rep := logs.Open(node.ID, node.Topic, node.Log, false)
 		rep.Assign(partition.Assignment{Leader: 2, Replicas: []record.NodeID{1, 2}, ISR: []record.NodeID{2}}, 0,
 			&partition.Facts{})
-		rep.Pointer, rep.MinInsync = tier.Pointer{Tiered: true, End: 10}, minISR
+		rep.Pointer, rep.MinInsync, rep.MinInsyncUnset = tier.Pointer{Tiered: true, End: 10}, minISR, false
 		h := New(node.Env, node.Dirs, node.Lifecycle, logs)
 		p := &partitionState{rep: rep, recopy: recopyChecking, job: 1} // The job prevents real ones.
 		for range maxDiscardUploads + 1 {

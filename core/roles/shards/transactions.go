@@ -39,7 +39,7 @@ func (h *Host) transactionConfig() txn.Config {
 	t := &h.Config.Transactions
 	return txn.Config{MaxTimeoutMs: t.MaxTimeoutMs, ExpiryCheckMs: t.ExpiryCheckMs,
 		FirstEpoch: t.FirstEpoch, Limits: h.Config.Limits,
-		MaxOpen:        max(h.Config.Limits.Of(txn.DefaultMaxOpen), 2), // with one, two busy producers starve each other
+		MaxOpen:        max(h.Config.Limits.Of(txn.DefaultMaxOpen), 2), // with 1, producers starve each other
 		TimeoutCheckMs: t.TimeoutCheckMs, Budget: h.GroupBudget()}
 }
 

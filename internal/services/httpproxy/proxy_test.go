@@ -56,7 +56,8 @@ func TestReadSkipsTransactionMarkers(t *testing.T) {
 		must(t, txn.Produce(t.Context(), &clientlib.Message{Topic: "t", Value: []byte(value)}, nil))
 		must(t, txn.Commit(t.Context()))
 	}
-	f.expect(from("t", "1&max_bytes=1&timeout=0"), "json", "", 200, `"value":20,"partition":0,"offset":2`)
+	f.expect(from("t", "1&max_bytes=1&timeout=0&isolation_level=read_uncommitted"), "json", "", 200,
+		`"value":20,"partition":0,"offset":2`)
 }
 
 func TestReadOmitsAbortedRecords(t *testing.T) {
