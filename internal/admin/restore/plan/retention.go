@@ -123,18 +123,10 @@ func (t *Topic) deletionWarnings(d Defaults, ageMs, bytes int64) (warnings []str
 		return warnings
 	}
 	limit, key := d.retention()
-	if value, own := t.config("retention.ms"); own {
-		if limit = parseNumber(value); limit >= 0 && ageMs > limit {
-			warn("has records that are %s old, and its retention.ms=%d (%s) deletes them when the restore ends: to "+
-				"keep them, add -c retention.ms=-1", formatDuration(ageMs), limit, formatDuration(limit))
-		}
-	} else if limit >= 0 && ageMs+warningHorizonMs > limit {
-		when := "when the restore ends"
-		if ageMs < limit {
-			when = "in " + formatDuration(limit-ageMs)
-		}
-		warn("has records that are %s old, and the target's default retention of %s (%s) deletes them %s: to keep "+
-			"them, add -c retention.ms=-1", formatDuration(ageMs), formatDuration(limit), key, when)
+	// Older records show that the source had a longer default.
+	if _, own := t.config("retention.ms"); !own && limit >= 0 && ageMs+warningHorizonMs > limit {
+		warn("has records that are %s old, and the target's default retention (%s) deletes them %s after the "+
+			"restore: to keep them, add -c retention.ms=-1", formatDuration(ageMs), key, formatDuration(limit))
 	}
 	value, own := t.config("retention.bytes")
 	if key = "its retention.bytes"; !own {

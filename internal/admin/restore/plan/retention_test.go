@@ -23,14 +23,14 @@ func TestDeletionWarnings(t *testing.T) {
 		want          string
 	}{
 		{age: 5 * day},
-		{age: 30 * day, want: "default retention of 7 days (log.retention.hours) deletes them when the restore ends"},
-		{age: 7*day - 3*hourMs, want: "deletes them in 3 hours"},
+		{age: 30 * day, want: "default retention (log.retention.hours) deletes them 7 days after the restore"},
+		{age: 7*day - 3*hourMs, want: "deletes them 7 days after"},
 		{age: 30 * day, defaults: configs{retentionMs: "-1"}},
 		{age: 30 * day, defaults: configs{retentionHours: "-1"}},
-		{defaults: configs{retentionMinutes: "5"}, want: "(log.retention.minutes) deletes them in 5 minutes"},
+		{defaults: configs{retentionMinutes: "5"}, want: "(log.retention.minutes) deletes them 5 minutes after"},
 		{age: 30 * day, own: configs{"retention.ms": "-1"}},
 		{own: configs{"retention.ms": "60000"}},
-		{age: day, own: configs{"retention.ms": "60000"}, want: "its retention.ms=60000"},
+		{age: day, own: configs{"retention.ms": "60000"}},
 		{age: 30 * day, own: configs{"cleanup.policy": "compact"}, defaults: configs{retentionBytes: "1"}},
 		{age: 30 * day, own: configs{"cleanup.policy": "compact,delete"}, want: "-c retention.ms=-1"},
 		{defaults: configs{retentionBytes: "999"}, want: "default log.retention.bytes=999"},
