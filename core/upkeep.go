@@ -37,7 +37,7 @@ func (c *Core) onUpkeep(ev *contract.Event) {
 	case contract.EvMended:
 		c.follower.OnRepairStepDone(ev.Mended)
 	case contract.EvDisplaced:
-		c.follower.OnDisplaced(ev.Stream, *ev.Displaced)
+		c.follower.OnDisplaced(ev.Stream, ev.Displaced.Bases)
 	}
 }
 

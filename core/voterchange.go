@@ -19,7 +19,8 @@ func (c *Core) onChangeVoters(r *contract.Request) {
 // onLeave hands this node's duties to other nodes. It first leaves the voters, if configured to, and then starts a
 // controlled shutdown.
 func (c *Core) onLeave() {
-	if !c.metadata.Leave() {
+	c.leaveWaits = c.follower.Rewrites() // only their open files still have those segments
+	if !c.leaveWaits && !c.metadata.Leave() {
 		c.lifecycle.OnLeave()
 	}
 }

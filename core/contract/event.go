@@ -65,7 +65,7 @@ const (
 	EvReceiving                         // Call: its answer is arriving slowly; only on LaneQuorum
 	EvTier                              // Job, Tier
 	EvTableHold                         // TableHold
-	EvDisplaced                         // Stream, Displaced: another process has removed or replaced the closed segments with these offsets
+	EvDisplaced                         // Stream, Displaced
 )
 
 // Event is one input of the core: plain data, printed by Append as one stable line. Two events are equal when their lines are.
@@ -91,7 +91,7 @@ type Event struct {
 	Moved      *Moved
 	Scrubbed   *Scrubbed
 	Mended     *Mended
-	Displaced  *OffsetRange
+	Displaced  *Displaced
 	Call       CallID
 	Answer     kmsg.Response  // of Call; nil: none will come. The core owns it and what it aliases, but for what lies in Frame
 	Frame      record.FrameID // pooled buffer that the records in Answer alias

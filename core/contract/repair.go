@@ -24,6 +24,11 @@ type Scrubbed struct {
 	Done bool        // the segment ends here or, if Pos is 0, no longer exists
 }
 
+// Displaced lists the closed segments of a log whose files another process has removed or replaced.
+type Displaced struct {
+	Bases []record.Offset // in ascending order
+}
+
 // Mend is one step of rewriting a corrupt, closed segment. The new file combines the intact local batches with a peer's
 // copies of the corrupt ones. The job completes with Mended, and only one runs at a time.
 type Mend struct {
@@ -132,8 +137,7 @@ func (ev *Event) printUpkeep(l *line) {
 	case EvDisplaced:
 		l.word("Displaced")
 		l.stream(ev.Stream)
-		l.num("from", int64(ev.Displaced.From))
-		l.num("to", int64(ev.Displaced.To))
+		l.num("segments", int64(len(ev.Displaced.Bases)))
 	default:
 		ev.Mended.print(l, ev.Stream)
 	}

@@ -215,7 +215,7 @@ func TestIdleLogIsCompactedWhenItsTombstoneExpires(t *testing.T) {
 	l, rep := newCompactedLog(t)
 	l.clean(rep, &stream.Dirty{To: 2})
 	done := finalResult()
-	done.Tombstone = contract.Tombstone{Offset: 1, Horizon: l.Now.Wall + 1000}
+	done.Tombstone = contract.Tombstone{Offset: 0, Horizon: l.Now.Wall + 1000}
 	l.OnCompacted(l.cleaning.job, done)
 	if l.hasExpiredTombstone(rep, 2) {
 		t.Error("the log is due before the delete horizon")

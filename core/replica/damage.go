@@ -89,14 +89,7 @@ func (l *Logs) noteDamage(rep *Replica, lost contract.OffsetRange) {
 }
 
 // SetDisplaced sets Displaced.
-func (r *Replica) SetDisplaced(from, to record.Offset) {
-	r.Displaced = contract.OffsetRange{From: from, To: to}
-}
-
-// HasDisplaced reports whether Displaced has offsets of the log.
-func (r *Replica) HasDisplaced() bool {
-	return max(r.Displaced.From, r.Start) < min(r.Displaced.To, r.Ends.Log)
-}
+func (r *Replica) SetDisplaced(bases []record.Offset) { r.Displaced = bases }
 
 // SetKeepsSegments sets KeepsSegments.
 func (r *Replica) SetKeepsSegments(keeps bool) { r.KeepsSegments = keeps }

@@ -148,7 +148,8 @@ func (l *Logs) DeleteStoredSegments(rep *Replica, confirmed record.Offset) (unco
 	}
 	limit, start := min(rep.Pointer.End, rep.ReadEnd()), rep.Start
 	if rep.Tiering.On {
-		start = rep.Expired(rep.LocalRetention(), l.ExpiryTimeFor(rep.LocalRetention().Ms), limit)
+		local := rep.LocalRetention()
+		start = rep.ExpiredSinceArrival(local, l.Arrivals(rep), l.ExpiryTimeFor(local.Ms), limit)
 	}
 	damaged := len(rep.Lost) > 0
 	if damaged && rep.Pointer.Damaged == 0 && (!rep.Incomplete || len(rep.Assigned().Replicas) == 1) {

@@ -69,7 +69,11 @@ func (l *Log) Dirty(c Compaction, cleaned, stable record.Offset, now record.Unix
 // IsActiveOverdue reports whether the active segment has had a record for longer than max.compaction.lag.ms.
 func (l *Log) IsActiveOverdue(c Compaction, now record.UnixMillis) bool {
 	n := len(l.segments)
-	return n > 0 && l.segments[n-1].Size > 0 && int64(now-max(l.first, l.created)) > c.MaxLagMs
+	if n == 0 || l.segments[n-1].Size == 0 {
+		return false
+	}
+	first := min(l.first, l.segments[n-1].Touched) // a timestamp may be in the future
+	return int64(now-max(first, l.created)) > c.MaxLagMs
 }
 
 // EndsSegment reports whether a closed segment ends at an offset.

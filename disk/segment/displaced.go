@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"odradek/core/contract"
+	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/disk/segment/batchscan"
 	"odradek/disk/segment/formats"
@@ -20,9 +21,6 @@ import (
 // replacedSuffix is appended to the name of a foreign file that was found at the path of an active segment.
 const replacedSuffix = ".replaced"
 
-// maxDisplacedRun limits the closed segments of one report, because their check blocks appends.
-const maxDisplacedRun = 32
-
 func displaced(file vfs.File, size int64) bool {
 	tracked, ok := file.(vfs.Tracked)
 	return ok && tracked.Displaced(size)
@@ -37,42 +35,37 @@ func (d *Dir) AppendStreams(ids []stream.ID) []stream.ID {
 }
 
 // CheckSegments restores the displaced active segments of the logs, and takes the log directory offline unless they
-// were merely removed. It reports displaced closed segments. It skips logs that are not in this log directory.
+// were merely removed. It skips logs that are not in this log directory.
 func (d *Dir) CheckSegments(ids []stream.ID, events []contract.Event) []contract.Event {
 	for _, id := range ids {
 		l := d.logs[id]
-		switch {
-		case l == nil || d.fenced != nil:
-		case l.displaced():
-			if err := d.change(l, (*fileWriter).checkSegment); err != nil {
-				events = d.fence(id, err, events)
-			}
-		case id != stream.Metadata && l.use != logDetached && !d.swapping(l):
-			if offsets := l.checkClosed(); offsets != nil {
-				events = append(events, contract.Event{Kind: contract.EvDisplaced, Stream: id, Displaced: offsets})
-			}
+		if l == nil || d.fenced != nil || !l.displaced() {
+			continue
+		}
+		if err := d.change(l, (*fileWriter).checkSegment); err != nil {
+			events = d.fence(id, err, events)
 		}
 	}
 	return events
 }
 
-// checkClosed checks the first closed segment, which a cleanup by age removes first, and one more in rotation. It
-// returns the offsets of a run of displaced segments, or nil.
-func (l *Log) checkClosed() *contract.OffsetRange {
-	segs := l.files.segs
-	closed := len(segs) - 1
-	isDisplaced := func(i int) bool { return i < closed && displaced(segs[i].file, int64(segs[i].size)) }
-	l.checkedClosed = (l.checkedClosed + 1) % max(closed, 1)
-	for _, from := range []int{0, max(l.checkedClosed, 1)} {
-		to := from
-		for to < from+maxDisplacedRun && isDisplaced(to) {
-			to++
-		}
-		if to > from {
-			return &contract.OffsetRange{From: segs[from].base, To: segs[to].base}
+// CheckClosed appends an event if closed segments are displaced. It also returns the number of files that it has
+// checked.
+func (v *View) CheckClosed(events []contract.Event) (_ []contract.Event, checked int) {
+	if v.id == stream.Metadata {
+		return events, 0
+	}
+	var bases []record.Offset
+	for i := range v.sealed {
+		if s := &v.sealed[i]; displaced(s.file, int64(s.size)) {
+			bases = append(bases, s.base)
 		}
 	}
-	return nil
+	if bases != nil {
+		events = append(events,
+			contract.Event{Kind: contract.EvDisplaced, Stream: v.id, Displaced: &contract.Displaced{Bases: bases}})
+	}
+	return events, len(v.sealed)
 }
 
 // checkSegment restores the active segment of a log if it is displaced. The log continues if the file was only removed,
@@ -130,7 +123,12 @@ func (l *logFiles) displaced() bool {
 // restoreSegment durably copies the open file of an active segment to its path, and continues in the copy. If another
 // file has that path, restoreSegment renames that file.
 func (d *dirFiles) restoreSegment(l *logFiles) (wasReplaced bool, err error) {
-	if id, err := d.streamIn(l.folder, l.id.Partition); err != nil || id != l.id {
+	id, err := d.streamIn(l.folder, l.id.Partition)
+	if err == nil && id.Topic.IsZero() { // A cleanup by age removes that file first.
+		path := l.folder + "/" + formats.MetadataFile
+		id, err = l.id, errors.Join(d.removeIfExist(path), d.writeMetadata(path, formats.PartitionMetadata(l.id.Topic)))
+	}
+	if err != nil || id != l.id {
 		return false, errors.Join(
 			fmt.Errorf("the directory %s no longer exists or belongs to another topic", l.folder), err)
 	}

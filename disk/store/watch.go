@@ -1,6 +1,8 @@
 package store
 
 import (
+	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -12,15 +14,17 @@ import (
 const (
 	// watchInterval is the time between two checks for files that another process has removed.
 	watchInterval = time.Second
-	// segmentsPerInterval is the number of logs per log directory whose segments are checked in each interval, in
+	// segmentsPerInterval is the number of active segments per log directory that are checked in each interval, in
 	// rotation.
 	segmentsPerInterval = 128
 	// segmentsPerLock is the number of segments that are checked at a time while holding the lock, which blocks
 	// appends.
 	segmentsPerLock = 8
+	// closedPerInterval is the number of closed segments after which an interval checks no further log.
+	closedPerInterval = 1024
 )
 
-// startWatching checks journals and active segments until the store closes. Each log directory has its own goroutine,
+// startWatching checks journals and segments until the store closes. Each log directory has its own goroutine,
 // because a write that waits for the disk holds dirMu.
 func (s *Store) startWatching() {
 	for _, l := range s.lanes {
@@ -28,6 +32,34 @@ func (s *Store) startWatching() {
 		s.watcher.Go(func() { s.periodically(func() { due = l.watch(due) }) })
 	}
 	s.watcher.Go(func() { s.periodically(s.trimTails) })
+	var due []stream.ID
+	s.watcher.Go(func() { s.periodically(func() { due = s.watchClosed(due, closedPerInterval) }) })
+}
+
+// CheckClosedSegments reports all closed segments that another process has removed or replaced.
+func (s *Store) CheckClosedSegments() { s.watchClosed(nil, math.MaxInt) }
+
+// watchClosed checks the closed segments of the first logs in due, without blocking appends. It returns the logs that
+// remain to be checked.
+func (s *Store) watchClosed(due []stream.ID, budget int) []stream.ID {
+	if len(due) == 0 {
+		s.mu.Lock()
+		due = slices.Collect(maps.Keys(s.streams))
+		s.mu.Unlock()
+	}
+	var events []contract.Event
+	for ; len(due) > 0 && budget > 0; due = due[1:] {
+		checked := 0
+		if v, done, ok := s.viewed(due[0]); ok {
+			events, checked = v.CheckClosed(events)
+			done()
+		}
+		budget -= max(checked, 1)
+	}
+	if len(events) > 0 {
+		s.complete(events)
+	}
+	return due
 }
 
 func (s *Store) periodically(do func()) {

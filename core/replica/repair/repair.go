@@ -60,6 +60,11 @@ func (s *Mends) Add(id stream.ID) {
 // Of reports whether a segment of a log is being repaired.
 func (s *Mends) Of(id stream.ID) bool { return s.Now != nil && s.Now.Stream == id }
 
+// Any reports whether a condition holds for the log that is being repaired, or for a queued one.
+func (s *Mends) Any(holds func(stream.ID) bool) bool {
+	return s.Now != nil && holds(s.Now.Stream) || slices.ContainsFunc(s.queue, holds)
+}
+
 // Waiting returns the number of queued logs.
 func (s *Mends) Waiting() int { return len(s.queue) }
 

@@ -1,10 +1,13 @@
 package follower
 
 import (
+	"slices"
+
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
 	"odradek/core/logdir"
+	"odradek/core/record"
 	"odradek/core/replica"
 	"odradek/core/replica/repair"
 	"odradek/core/stream"
@@ -15,36 +18,42 @@ import (
 // segment counts as corrupt.
 
 // OnDisplaced queues the rewrite of closed segments. The disk repeats its report until their files are back.
-func (f *Follower) OnDisplaced(id stream.ID, offsets contract.OffsetRange) {
+func (f *Follower) OnDisplaced(id stream.ID, bases []record.Offset) {
 	if rep := f.replica.Replicas[id]; rep != nil {
-		rep.SetDisplaced(offsets.From, offsets.To)
+		rep.SetDisplaced(bases)
 		f.repairQueue.Add(id)
 	}
 }
 
+// Rewrites reports whether a displaced segment is being rewritten, or is queued for that.
+func (f *Follower) Rewrites() bool {
+	isDisplaced := func(id stream.ID) bool { return mayRewrite(f.replica.Replicas[id]) }
+	return f.repairQueue.Any(isDisplaced)
+}
+
 func mayRewrite(rep *replica.Replica) bool {
-	return rep != nil && rep.HasDisplaced() && rep.Failed() == errcode.None && !rep.Cutting()
+	return rep != nil && len(rep.Displaced) > 0 && rep.Failed() == errcode.None && !rep.Cutting()
 }
 
 // beginRewrite starts with the first displaced segment that is not known to be corrupt, and reports whether there is
 // one.
 func (f *Follower) beginRewrite(rep *replica.Replica) bool {
-	if !mayRewrite(rep) {
-		return false
-	}
-	segments, freeBytes := rep.Segments(), f.logdir.Dirs[rep.Dir].Free-logdir.DiskReserve
-	for i := max(repair.Holding(segments, rep.Displaced.From), 0); i+1 < len(segments); i++ {
-		s, end := segments[i], segments[i+1].Base
-		if s.Base >= rep.Displaced.To || int64(s.Size) > freeBytes {
-			break
+	for ; mayRewrite(rep); rep.SetDisplaced(rep.Displaced[1:]) {
+		segments := rep.Segments()
+		i := repair.Holding(segments, rep.Displaced[0])
+		isClosed := i >= 0 && i+1 < len(segments) && segments[i].Base == rep.Displaced[0]
+		if !isClosed || rep.LostWithin(max(segments[i].Base, rep.Start), segments[i+1].Base) {
+			continue
 		}
-		if !rep.LostWithin(s.Base, end) {
-			f.repairQueue.Now = &repair.Mend{Stream: rep.ID, Segment: s, Displaced: true, End: end}
-			f.replica.DiscardCleaning(rep.ID)
-			return true
+		m := &repair.Mend{Stream: rep.ID, Segment: segments[i], Displaced: true, End: segments[i+1].Base}
+		if f.logdir.Dirs[rep.Dir].Free-int64(m.Segment.Size) < logdir.DiskReserve {
+			f.abandonRewrite(m, rep)
+			continue
 		}
+		f.repairQueue.Now = m
+		f.replica.DiscardCleaning(rep.ID)
+		return true
 	}
-	rep.SetDisplaced(0, 0)
 	return false
 }
 
@@ -58,7 +67,8 @@ func (f *Follower) abandonRewrite(m *repair.Mend, rep *replica.Replica) {
 }
 
 func (f *Follower) onRewritten(m *repair.Mend, rep *replica.Replica) {
-	rep.SetDisplaced(max(rep.Displaced.From, m.End), rep.Displaced.To)
+	rep.SetDisplaced(slices.DeleteFunc(slices.Clone(rep.Displaced),
+		func(base record.Offset) bool { return base == m.Segment.Base }))
 	f.Note(contract.NoteRewritten, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
 		env.Number("segment", m.Segment.Base), env.Text("meaning", "another process has removed or replaced the "+
 			"segment file, and the broker has restored it from its open file; keep cleanup jobs away from log.dirs"))

@@ -123,37 +123,35 @@ func TestFullDiskIsFreedByRetention(t *testing.T) {
 	})
 }
 
-// The cleanup removes segments that only the node's open files still have.
+// The cleanup removes segments that only the node's open files still have. The shutdown follows at once.
 func TestDamagedFilesOfARunningNode(t *testing.T) {
 	t.Parallel()
-	for _, replicas := range [][]int32{{1}, {1, 2, 3}} {
-		t.Run(fmt.Sprint(len(replicas), " nodes"), func(t *testing.T) {
-			nodes := threeNodes[:len(replicas)]
-			c := startCluster(t, layout{controllers: nodes, brokers: nodes,
-				settings: []string{"log.flush.offset.checkpoint.interval.ms=100"}})
-			c.createConfiguredTopic("orders", map[string]string{"internal.segment.bytes": "1500"}, replicas...)
-			values := c.produceAt("orders", 12, 600, time.Now())
-			for _, id := range nodes {
-				c.nodes[id].runInDataDir("cd orders-0 && rm -f 0*0[026].* *index *.snapshot && " +
-					"find . -type f -empty -delete")
-			}
-			values = append(values, c.produceAt("orders", 5, 700, time.Now())...)
-			for _, id := range nodes {
-				eventually(t, "three segments are rewritten", func() bool {
-					return strings.Count(c.nodes[id].log(), "segment-rewritten") >= 3
+	for name, cleanup := range map[string]string{
+		"some": "rm -f 0*0[026].* 0*9[68].* *index *.snapshot && find . -type f -empty -delete", "all": "rm -f *"} {
+		for _, replicas := range [][]int32{{1}, {1, 2, 3}} {
+			t.Run(fmt.Sprint(name, " on ", len(replicas), " nodes"), func(t *testing.T) {
+				nodes := threeNodes[:len(replicas)]
+				c := startCluster(t, layout{controllers: nodes, brokers: nodes})
+				c.createConfiguredTopic("orders", map[string]string{"internal.segment.bytes": "1500"}, replicas...)
+				values := c.produceAt("orders", 104, 600, time.Now())
+				for _, id := range nodes {
+					c.nodes[id].runInDataDir("cd orders-0 && " + cleanup)
+				}
+				for _, id := range nodes {
+					c.stop(id)
+					c.nodes[id].awaitLog("segment-rewritten")
+				}
+				for _, id := range nodes {
+					c.start(id)
+				}
+				c.awaitReady(nodes...)
+				c.expectValues("orders", values...)
+				eventually(t, "health passes", func() bool {
+					code, _ := c.nodes[1].cli("cluster", "health")
+					return code == 0
 				})
-			}
-			c.expectValues("orders", values...)
-			for _, id := range nodes {
-				c.stop(id)
-			}
-			for _, id := range nodes {
-				c.start(id)
-			}
-			c.awaitReady(nodes...)
-			c.expectValues("orders", values...)
-			eventually(t, "health passes", func() bool { code, _ := c.nodes[1].cli("cluster", "health"); return code == 0 })
-		})
+			})
+		}
 	}
 }
 
@@ -181,10 +179,12 @@ func TestIdleCompactedTopicForgetsADeletedKey(t *testing.T) {
 		"delete.retention.ms": "1000"}, 1, 2, 3)
 	client := c.client(kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.DefaultProduceTopic("people"))
 	defer client.Close()
-	c.must("produce", client.ProduceSync(t.Context(), kgo.KeyStringRecord("kept", "stays"),
-		kgo.KeyStringRecord("erased", "erased"), &kgo.Record{Key: []byte("erased")}).FirstErr())
+	for _, r := range []*kgo.Record{kgo.KeyStringRecord("kept", "stays"), kgo.KeyStringRecord("erased", "erased"),
+		{Key: []byte("erased")}, {Key: []byte("last")}} {
+		c.must("produce", client.ProduceSync(t.Context(), r).FirstErr())
+	}
 	for _, n := range c.nodes {
-		eventually(t, "only the other key is left", func() bool {
+		eventually(t, "the deleted key is gone", func() bool {
 			paths, _ := filepath.Glob(filepath.Join(n.Data, "people-0", "*.log"))
 			data, err := os.ReadFile(paths[0])
 			return err == nil && bytes.Contains(data, []byte("stays")) && !bytes.Contains(data, []byte("erased"))
@@ -193,7 +193,7 @@ func TestIdleCompactedTopicForgetsADeletedKey(t *testing.T) {
 	c.stop(1)
 	c.start(1)
 	c.awaitHealth()
-	c.expectCommitted(map[string][]string{"people": {"stays"}})
+	c.expectValues("people", "stays", "")
 }
 
 // The other topic shows that the leader has applied retention to the store.
