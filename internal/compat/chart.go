@@ -77,7 +77,7 @@ func checkChart(ctx context.Context, r *run) error {
 // resourcesOf returns the lines of each resource in manifests, by kind and name.
 func resourcesOf(manifests string) map[string][]string {
 	resources := map[string][]string{}
-	for document := range strings.SplitSeq(manifests, "\n---") {
+	for document := range strings.SplitSeq("\n"+manifests, "\n---") {
 		if match := kindAndName.FindStringSubmatch(document); match != nil {
 			resources[match[1]+" "+match[2]] = strings.Split(strings.TrimSpace(document), "\n")
 		}
