@@ -49,6 +49,7 @@ func newRelease() *releasedMain {
 	translate.Special(&r.types, convertImage)
 	translate.Special(&r.types, convertLane)
 	translate.Omit[contract.Boot](&r.types, "GroupBytes")
+	translate.Omit[contract.Compacted](&r.types, "Tombstone")
 	r.types.OmitsAll = commit != newest
 	return r
 }
