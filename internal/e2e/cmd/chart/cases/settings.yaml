@@ -58,6 +58,7 @@
       ssl.cipher.suites: [TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256]
       ssl.endpoint.identification.algorithm: https
       authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
+      authorizer.enable: true
       super.users: User:node
       allow.everyone.if.no.acl.found: false
       authorizer.groups.certificate.attribute: OU
