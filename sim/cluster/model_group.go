@@ -114,6 +114,7 @@ func (r *groupReplica) serve(machine coordinator.Machine, end record.Offset, img
 		Older: batches[:older], Written: batches[older:], Committed: s.HighWatermark, Damaged: s.Damaged,
 		Refuses: !n.P.Core.CoordinatorAcceptsWrites(r.id), KeepsOrphans: loaded && n.P.Core.Upkeep().DeletionsPaused}
 	acceptedBefore := loaded || !r.refused || n.lastStep().Event.Kind == contract.EvSpace
+	mayLagBehindImage := r.refused && n.wakeUp() <= n.mono() // a later step applies the new ISR to the replica
 	r.refused = log.Refuses
 	if t, ok := img.TopicByID(r.id.Topic); ok && log.Refuses {
 		p := t.Partitions[r.id.Partition]
@@ -121,7 +122,7 @@ func (r *groupReplica) serve(machine coordinator.Machine, end record.Offset, img
 		if d != nil {
 			low &= 1 << d.Dir.ID()
 		}
-		log.MayRefuse = len(p.Isr) < min(int(s.MinInsync), len(p.Replicas)) || low != 0
+		log.MayRefuse = len(p.Isr) < min(int(s.MinInsync), len(p.Replicas)) || low != 0 || mayLagBehindImage
 		if acceptedBefore && low != 0 && len(log.Written) > 0 { // these batches have used the last free space
 			log.Refuses = false
 		}
