@@ -93,6 +93,8 @@ func (d *Drill) do(s step) kmsg.Response {
 	}
 	// A new leader rejects one attempt of a producer whose state has expired.
 	mayRepeat := d.w.Opt.Hardships.Forgets && s.req.Key() == int16(kmsg.Produce)
+	// A coordinator rejects one EndTxn without its own epoch from an older connection of the pool.
+	mayBeLate := s.req.Key() == int16(kmsg.EndTxn) && s.req.GetVersion() < 5
 	for {
 		sent, problem := d.w.Now, "no broker is available"
 		if n := s.to(); n != nil {
@@ -105,6 +107,8 @@ func (d *Drill) do(s step) kmsg.Response {
 		case sent < d.stableAt:
 		case mayRepeat && strings.HasSuffix(problem, errcode.NotEnoughReplicas.String()):
 			mayRepeat = false
+		case mayBeLate && strings.HasSuffix(problem, errcode.CoordinatorNotAvailable.String()):
+			mayBeLate = false
 		default:
 			d.fail("no-cause", "%s failed although the nodes that it needs are healthy: %s", describe(s.req), problem)
 		}
