@@ -1,6 +1,8 @@
 package txn
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator"
@@ -10,19 +12,22 @@ import (
 // Before version 5, nothing in an EndTxn request identifies its transaction. A request that the client has given up and
 // retried on a new connection could therefore end the next one (design record 149).
 
+// rejectionsPerTxn bounds the memory of a transaction, and the retries of a client with a large pool of connections.
+const rejectionsPerTxn = 16
+
 // connections recognizes such a request by its connection.
 type connections struct {
-	added    uint64 // on which the producer last added to a transaction
-	rejected uint64 // on which an EndTxn has been rejected since then
+	added    uint64   // on which the producer last added to a transaction
+	rejected []uint64 // on which an EndTxn has been rejected since then
 }
 
 // rejects reports whether an EndTxn on a connection may belong to an earlier transaction. A client sends nothing more
 // on a connection that it has given up, so the second request is accepted.
 func (c *connections) rejects(conn uint64) bool {
-	if conn >= c.added || conn == c.rejected {
+	if conn >= c.added || slices.Contains(c.rejected, conn) || len(c.rejected) == rejectionsPerTxn {
 		return false
 	}
-	c.rejected = conn
+	c.rejected = append(c.rejected, conn)
 	return true
 }
 

@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,6 +20,7 @@ type conn struct {
 	node       *cluster.Node
 	ch         *cluster.Channel
 	address    string
+	dialed     Time
 	open, lost bool
 	received   []byte
 
@@ -36,11 +38,14 @@ func (d *Drill) send(n *cluster.Node, req kmsg.Request) *conn {
 	describe, ok := req.(*kmsg.DescribeClusterRequest)
 	c := &conn{drill: d, node: n, address: n.Address(ok && describe.EndpointType == controllerEndpoints)}
 	usable := func(idle *conn) bool { return !idle.lost && idle.address == c.address }
+	if req.Key() == int16(kmsg.EndTxn) { // A coordinator rejects it once on an older connection than the producer's.
+		slices.SortStableFunc(d.idle[n], func(a, b *conn) int { return cmp.Compare(b.dialed, a.dialed) })
+	}
 	if at := slices.IndexFunc(d.idle[n], usable); at >= 0 {
 		c = d.idle[n][at]
 		d.idle[n] = slices.Delete(d.idle[n], at, at+1)
 	} else {
-		c.ch = d.w.Dial(c, clientID, c.address)
+		c.ch, c.dialed = d.w.Dial(c, clientID, c.address), d.w.Now
 	}
 	c.correlation++
 	c.req, c.resp, c.sent = req, nil, d.w.Now
