@@ -42,7 +42,8 @@ func TestCommandsNameEveryKindOfMissingState(t *testing.T) {
 	t.Parallel()
 	need.Slow(t)
 	secured := []string{authorizer, "super.users=User:ANONYMOUS", "share.coordinator.state.topic.num.partitions=1",
-		"share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1"}
+		"share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1",
+		"default.replication.factor=1"}
 	a, b := start(t, "a", 2, secured...), start(t, "b", 1, secured...)
 	b.run("topic create erased")
 	secrets := t.TempDir()
