@@ -45,9 +45,13 @@ func CheckOpenFiles(n *Node) (done bool) {
 	return done
 }
 
-// ActiveFiles returns the segment files of a partition directory, if the running process has its log open.
+// ActiveFiles returns the segment files of a partition directory, if the running process has its log open. It
+// omits the log directories with a task in progress, because CheckOpenFiles skips a log that a task has detached.
 func ActiveFiles(n *Node, dir string) []string {
 	for _, d := range n.P.Dirs {
+		if len(d.tasks) > 0 {
+			continue
+		}
 		for _, id := range d.Dir.Streams() {
 			if s, ok := n.P.Core.Look(id); ok && dir == fmt.Sprintf("%s%s-%d", d.root, s.Topic, id.Partition) {
 				names, _ := n.Disk.Names(dir)
