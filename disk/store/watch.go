@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"maps"
 	"math"
 	"slices"
@@ -36,8 +37,16 @@ func (s *Store) startWatching() {
 	s.watcher.Go(func() { s.periodically(func() { due = s.watchClosed(due, closedPerInterval) }) })
 }
 
-// CheckClosedSegments reports all closed segments that another process has removed or replaced.
-func (s *Store) CheckClosedSegments() { s.watchClosed(nil, math.MaxInt) }
+// CheckClosedSegments reports all closed segments that another process has removed or replaced. It stops waiting for a
+// disk that hangs when ctx ends.
+func (s *Store) CheckClosedSegments(ctx context.Context) {
+	checking, done := context.WithCancel(ctx)
+	s.watcher.Go(func() {
+		defer done()
+		s.watchClosed(nil, math.MaxInt)
+	})
+	<-checking.Done()
+}
 
 // watchClosed checks the closed segments of the first logs in due, without blocking appends. It returns the logs that
 // remain to be checked.
